@@ -1,8 +1,9 @@
 --- Finds the seats, sections and categories that a policy's built-in rules name, but that none of its events has. Such
---- a rule silently applies to nothing.
+--- a rule silently applies to nothing. It also knows which categories they keep behind a code.
 local M = {}
 
----@alias NamedPlaces { seats?: string[], sections?: string[], categories?: string[] }
+---@alias NamedPlaces { seats?: string[], sections?: string[], categories?: string[], keys?: string[],
+--- release?: fun(event: Event): integer }
 
 --- What each rule names, by the rule's `check`.
 ---@type table<function, NamedPlaces[]>
@@ -30,6 +31,35 @@ local function contains(list, name)
         if entry == name or type(entry) ~= "string" and entry.name == name then return true end
     end
     return false
+end
+
+--- Returns whether a rule's sales channels open a category with a code, and none has released it.
+local function needs_code(tx, event, channels, category)
+    local has_key = false
+    for _, channel in ipairs(channels) do
+        if contains(channel.categories or {}, category) then
+            if channel.release and tx.now >= channel.release(event) then return false end
+            has_key = has_key or channel.keys ~= nil
+        end
+    end
+    return has_key
+end
+
+--- Returns the categories of an event that the rule `channels` keeps behind a code, or nil if there are none.
+---@param tx Tx
+---@param event Event
+---@return string[]?
+function M.code_categories(tx, event)
+    local found = {}
+    for _, rule in ipairs(tx:settings(event).rules) do
+        local channels = not rule.observe and named[rule.check or false]
+        for _, category in ipairs(channels and event:categories() or {}) do
+            if needs_code(tx, event, channels, category) and not contains(found, category) then
+                found[#found + 1] = category
+            end
+        end
+    end
+    return found[1] and found
 end
 
 local KINDS = {

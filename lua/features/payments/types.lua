@@ -25,8 +25,9 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "user?", "string", "The user who caused the entry. It is absent for a guest and for the node itself." },
     { "payment?", "integer", "For a refund or transfer, the entry of the payment that it returns or moves." },
     { "payment_reference?", "string", "The reference of that payment." },
-    { "correction?", "boolean", "True for the refund and the payment of `correct-method`, which move no money." },
-    { "undoes?", "integer", "For an undo or a correction, the entry of the sale or refund that it reverses." },
+    { "correction?", "boolean",
+        "True for the entries of `correct-method` and `refund --mistake`, which move no money." },
+    { "undoes?", "integer", "For an undo or a correction, the entry that it reverses." },
     { "other_order?", "string", "For a transfer, the other order." },
     { "sold", "money", "The change in sales, including charges. It is negative for a cancellation." },
     { "lines?", "SaleLine[]", "The tickets that were sold or cancelled." },
@@ -34,6 +35,7 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "refund_owed", "money", "The order's `refund_owed` after this entry." },
     { "open?", "money", "For `ledger ORDER --owed`, what is still owed from this entry's payment." },
     { "automatic?", "boolean", "For `ledger ORDER --owed`, whether a payment provider pays `open` back." },
+    { "mistake?", "boolean", "True for a `refund` that takes back a payment which was recorded by mistake." },
 })
 
 object("SaleLine", "A change in the booked tickets of one event, category and ticket type.", {

@@ -25,12 +25,15 @@ local settings = require("usher.settings").declare {
     category_only = { "bool", default = false, label = $category_only },
 }
 
--- A buyer who has entered the code gets no other category, at the events that have this one.
+-- An order with the code or the category has no other category, at the events that have this one. The rule looks at
+-- all its tickets, because the buyer may have chosen some before entering the code. Removing tickets is always allowed.
 local function only_category(category, code)
     return rule { name = "only_category", check = function(_, ask)
-        local has_code = false
-        for typed in pairs(ask.codes) do has_code = has_code or typed:upper() == code:upper() end
-        for _, place in ipairs(has_code and ask.gains or {}) do
+        local applies = false
+        for typed in pairs(ask.codes) do applies = applies or typed:upper() == code:upper() end
+        for _, place in ipairs(ask.seats) do applies = applies or place.category == category end
+        if not (applies and ask.gains[1]) then return true end
+        for _, place in ipairs(ask.seats) do
             for _, offered in ipairs(place.event:categories()) do
                 if offered == category and place.category ~= category then
                     return nil, { seat = place.seat or place.area, message = "your code is not valid for SEAT" }

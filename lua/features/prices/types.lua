@@ -11,6 +11,7 @@ object("PriceList", "The prices of an event.", {
     { "currency_exponent?", "integer", "The currency's decimal places in ISO 4217. Omitted without a currency." },
     { "prices", "TicketPrice[]", "One price for each category and ticket type. Empty if the policy sets no prices." },
     { "charges", "Charge[]", "The fees, taxes and discounts." },
+    { "code_categories?", "string[]", "The categories that the rule `channels` sells to guests only with a code." },
 })
 
 object("Prices", "The prices of an event at one log index.", {

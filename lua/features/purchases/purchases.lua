@@ -23,13 +23,14 @@ local function moves_charges(entry, following)
         and following.entry == entry.entry + 1
 end
 
---- Returns the order's ledger without corrections, and with each entry that only moves charges added to the next.
+--- Returns the order's ledger without corrected methods, and with each entry that only moves charges added to the
+--- next.
 local function changes_of(tx, order)
     local entries, changes = tx:ledger(order), {}
     for i, entry in ipairs(entries) do
         if moves_charges(entry, entries[i + 1]) then
             entries[i + 1].sold = entries[i + 1].sold + entry.sold
-        elseif not entry.correction then
+        elseif entry.mistake or not entry.correction then
             changes[#changes + 1] = entry
         end
     end

@@ -43,13 +43,32 @@ function M.follow_payment(tx, order)
     end
 end
 
---- The hook `refund`. An invoice that was paid when it was issued has no due date, so it is due at once.
+--- Returns the oldest invoice on account that is needed to explain the order's balance.
+---@return InvoiceDocument?
+local function oldest_unpaid(tx, order)
+    local issued, left, oldest = documents.of_order(tx, order.id), order.balance, nil
+    for i = #issued, 1, -1 do
+        local document = issued[i]
+        if document.gross >= 0 then
+            if left <= 0 or not document.on_account then break end
+            oldest, left = document, left - document.gross
+        end
+    end
+    return oldest
+end
+
+--- The hook `refund`. The debt goes back to the invoices that the money had settled. One that was paid when it was
+--- issued has no due date, so it is due at once.
 ---@param tx Tx
 ---@param order? Order
-function M.reopen(tx, order)
-    if not order or order.balance <= 0 or tx:records "debt":get(order.id) then return end
-    local invoice = documents.latest_invoice(documents.of_order(tx, order.id))
-    if invoice and invoice.on_account then open(tx, invoice, invoice.due_at or tx.now) end
+---@param entry LedgerEntry
+function M.reopen(tx, order, entry)
+    if not order or order.balance <= 0 then return end
+    local debt, invoice = tx:records "debt":get(order.id), oldest_unpaid(tx, order)
+    if not invoice then return end
+    if not debt or entry.kind == "refund" and invoice.id < debt.document then
+        open(tx, invoice, invoice.due_at or tx.now)
+    end
 end
 
 --- A transfer for an invoice also pays for the tickets that were split off since. A list of debts leaves out the

@@ -459,6 +459,36 @@ describe("a purchase on account", function()
         assert.same({ 2, 10700, 10700 }, { #rows, rows[1][5].amount, rows[2][5].amount })
     end)
 
+    it("keeps the invoices apart when a payment is taken back", function()
+        local order = on_account "A1"
+        local function unpaid_after_taking_back(command)
+            house:grants(command:format(order))
+            house:grants(("refund %s --mistake --payment %d"):format(order,
+                table.remove(house:grants("ledger " .. order)).entry))
+            local amounts = {}
+            for i, row in ipairs(house:grants "invoice-accounts".blocks[2].rows) do amounts[i] = row[5].amount end
+            return amounts
+        end
+        house:grants(("add-seats %s A2"):format(order))
+        assert.same({ 10700, 10700 }, unpaid_after_taking_back "pay %s --method card")
+        assert.same({ 10700, 10700 }, unpaid_after_taking_back "pay %s 10700 --method card")
+        assert.same({ 10700, 10700, 10700 }, unpaid_after_taking_back "add-seats %s A3 --method cash")
+    end)
+
+    it("warns while invoices name no bank account", function()
+        assert.equal("heading", house:grants "invoice-accounts".blocks[1].type)
+        house:grants "change-plugin invoices set --unset iban"
+        assert.equal("warn", house:grants "invoice-accounts".blocks[1].status)
+        local function status()
+            for _, check in ipairs(house:grants "plugin-checks") do
+                if (check.check or check.name):find "seller" then return check.status end
+            end
+        end
+        assert.equal("ok", status())
+        house:grants("add-invoice-account a@school.example" .. SCHOOL)
+        assert.equal("warn", status())
+    end)
+
     it("needs the code of an account in the shop", function()
         house:install("usher:transfer", { holder = "Playhouse", iban = "DE02120300000000202051" })
         local account, ann = house:grants("add-invoice-account a@school.example" .. SCHOOL), house:as { guest = ANN }

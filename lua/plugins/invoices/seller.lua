@@ -28,6 +28,15 @@ end
 
 local function transfer_iban(tx) return (tx:bank_account() or {}).iban end
 
+--- Returns the bank account that new invoices name.
+---@param tx Tx
+---@return string?
+function M.iban(tx) return tx.plugin.settings.iban or transfer_iban(tx) end
+
+local function sells_on_account(tx)
+    return tx:records "account":find({}, { limit = 1 })[1] or tx:records "debt":find({}, { limit = 1 })[1]
+end
+
 --- Returns today's seller, and the key of a copy that never changes.
 ---@param tx Tx
 ---@param language string That of the document.
@@ -36,7 +45,7 @@ local function transfer_iban(tx) return (tx:bank_account() or {}).iban end
 function M.freeze(tx, language, buyer)
     local seller = M.need(tx)
     seller.texts = wording.of(language, { seller, buyer })
-    seller.iban = tx.plugin.settings.iban or transfer_iban(tx)
+    seller.iban = M.iban(tx)
     seller.exemption = seller.exemption or tx.plugin.settings.exemption
     local key = "seller/" .. crypto.hex(crypto.sha256(json.encode(seller)):sub(1, 8))
     if not tx:get(key) then tx:set(key, seller) end
@@ -50,6 +59,10 @@ function M.check(tx)
         return "warn", "sales get no invoices", "enter the seller under Invoices on the staff page, or run set-seller"
     end
     local own, other = tx.plugin.settings.iban, transfer_iban(tx)
+    if not (own or other) and sells_on_account(tx) then
+        return "warn", "invoices on account name no bank account",
+            "enter the IBAN under Plugins on the staff page, or run `plugin set invoices iban=IBAN`"
+    end
     if own and other and own:upper():gsub(" ", "") ~= other:upper():gsub(" ", "") then
         return "warn", "invoices name another bank account than the plugin transfer",
             "unless you have two accounts, correct the setting iban of one of the plugins"

@@ -58,13 +58,20 @@ local function invoices_view(tx, req)
     }
 end
 
---- Divides an order's balance among its invoices from `oldest` on. Payments and credits settle the oldest first.
+--- Divides an order's balance among its invoices from `oldest` on. Payments and credits settle the oldest first. An
+--- invoice that was paid when it was issued gets a part only if the others cannot explain the balance.
 local function unpaid_invoices(tx, oldest, order)
     local issued, left, parts = documents.of_order(tx, order.id), order.balance, {}
+    local later, unexplained = {}, order.balance - oldest.gross
     for i = #issued, 1, -1 do
         local invoice = issued[i]
         if invoice.id <= oldest.id or invoice.gross < 0 then break end
-        local open = math.min(left, invoice.open)
+        later[#later + 1], unexplained = invoice, unexplained - invoice.open
+    end
+    for _, invoice in ipairs(later) do
+        local taken_back = math.max(0, math.min(unexplained, invoice.gross - invoice.open))
+        local open = math.min(left, invoice.open + taken_back)
+        unexplained = unexplained - taken_back
         if open > 0 then table.insert(parts, 1, { invoice = invoice, open = open }) end
         left = left - open
     end
@@ -89,6 +96,7 @@ local function accounts_view(tx, req)
             values = { account = account.id }, button = words.remove, confirm = words.remove_account } }
     end
     return {
+        not seller.iban(tx) and { "note", status = "warn", text = words.no_iban },
         { "heading", text = words.unpaid },
         { "table", columns = { words.number, words.due, words.buyer, words.order, words.amount }, rows = unpaid,
             empty = words.none },

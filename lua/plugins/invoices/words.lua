@@ -85,6 +85,7 @@ local M = words.declare("plugins/invoices", {
     invoices = "Invoices",
     accounts = "On account",
     no_seller = "Sales get invoices once you have entered the seller.",
+    no_iban = "Invoices do not say where to transfer the money. An administrator can enter the IBAN under Plugins.",
     zone = "Time zone, such as Europe/London",
     exemption = "Legal reason for sales without tax",
     number = "Number",

@@ -74,7 +74,7 @@ local function applies(tx, job, order)
     if job.kind == "transfer" then return describe.is_live(order) and holds.is_paying(tx, order) end
     if is_held then return job.kind == "changed" or job.kind == "rescheduled" or job.kind == "hall_changed" end
     if order.status ~= "booked" then return false end
-    if job.kind == "discount_lost" then return order.balance > 0 end
+    if job.kind == "discount_lost" or job.kind == "still_due" then return order.balance > 0 end
     if job.kind ~= "reminder" then return true end
     -- Drop the reminder if the event's start time has changed since the reminder was queued.
     if job.start_index ~= outbox.start_index(tx, job.event) then return false end

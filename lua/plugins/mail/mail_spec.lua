@@ -243,6 +243,24 @@ describe("the mail plugin", function()
         assert.equal("Event cancelled: Hamlet", only_mail(house, "12d").subject)
     end)
 
+    it("asks for a payment that staff take back, unless they record the right one at once", function()
+        local house = new_house()
+        local order = book(house, ANN, "A1")
+        only_mail(house)
+        local function take_back()
+            house:grants(("refund %s --mistake --payment %d"):format(order,
+                table.remove(house:grants("ledger " .. order)).entry))
+        end
+        take_back()
+        house:grants(("pay %s --method cash"):format(order))
+        assert.same({}, new_mail(house))
+        take_back()
+        local mail = only_mail(house)
+        assert.equal("Amount to pay: Hamlet", mail.subject)
+        assert_has(mail.text, "Still to pay: €25.00")
+        assert.is_nil(mail.text:find "efund")
+    end)
+
     it("reminds once, and follows a postponed event", function()
         local house = new_house()
         house:grants(("move %s A1 A2"):format(book(house, ANN, "A1")))
@@ -303,6 +321,8 @@ describe("the mail plugin", function()
                 { user = { guest = guest }, body = { event = "1", email = "w@example.org", language = "en" } }).status)
         end
         house:grants("forget " .. BOB)
+        assert.same({ { customer = ANN, email = "w@example.org" } },
+            house:as { name = "desk", access = "operator" }:grants { "mail-waiters", "1", ANN, BOB })
         house:grants("cancel " .. order)
         local mail = only_mail(house)
         assert_has(mail.text, "until Thursday, 1 January 2026 at 01:15")

@@ -180,6 +180,13 @@ return plugin {
             run = imported.step,
         },
         command {
+            name = "mail-waiters", group = "orders", access = "operator", staff_role = "cashier", read = "local",
+            audience = "pages", summary = "List the addresses that guests on a waiting list have left",
+            args = { { "event", "event", help = "the event's ID" },
+                { "customers", "customer", many = true, help = "the guests' IDs" } },
+            run = requests.waiters,
+        },
+        command {
             name = "mail-texts", group = "orders", access = "operator", read = "local", audience = "pages",
             summary = "List the built-in texts of the mails, by language and key",
             run = function() return languages end,

@@ -83,6 +83,19 @@ function M.wait_route(ctx, req)
         email = body.email, language = language or nil, expires_at = now() + WAIT_ADDRESS_KEEP_MS })
 end
 
+--- Implements `mail-waiters`, which shows staff who is behind a guest's ID.
+---@param tx Tx
+---@param req table
+---@return { customer: string, email: string }[]
+function M.waiters(tx, req)
+    local list = json.list {}
+    for _, customer in ipairs(req.customers) do
+        local waiter = tx:records "waiter":get(waiter_id(customer, req.event.id))
+        list[#list + 1] = waiter and { customer = customer, email = waiter.email }
+    end
+    return list
+end
+
 --- The hook `take`, which runs for each new order. It acts only if the waiting list has created the order as a hold for
 --- a guest. The hook moves the guest's stored e-mail address to the order, and queues a mail that offers the seats.
 ---@param tx Tx

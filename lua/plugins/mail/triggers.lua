@@ -84,10 +84,14 @@ end
 M.cancel, M.expire = reports_loss "cancelled", reports_loss "expired"
 
 --- The hook that tells the payer about a refund. No money is returned for complimentary tickets, and a chargeback is
---- the buyer's own doing.
+--- the buyer's own doing. A payment that was recorded by mistake is asked for again.
 ---@param entry LedgerEntry
 function M.refund(tx, order, entry)
     if entry.method == "comp" or entry.chargeback then return end
+    if entry.mistake then
+        if is_booked_with_address(order) then outbox.enqueue(tx, order, "still_due") end
+        return
+    end
     -- The holder of passed-on tickets hears that a refund is due, but only the payer hears that it was made.
     local giver = entry.kind == "refund" and payers.giver_of(tx, order, entry.payment) or nil
     if giver or describe.address(order) then changes.add_refund(tx, order, entry, giver) end

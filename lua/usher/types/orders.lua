@@ -106,7 +106,8 @@
 ---@field chargeback? boolean True for a `refund` that the buyer's bank forced.
 ---@field payment? integer For a refund or transfer, the entry of the payment that it returns or moves.
 ---@field payment_reference? string The reference of that payment.
----@field correction? boolean True for the refund and the payment of `correct-method`, which move no money.
+---@field correction? boolean True for the entries of `correct-method` and `refund --mistake`, which move no money.
+---@field mistake? boolean True for a `refund` that takes back a payment which was recorded by mistake.
 ---@field undoes? integer For the undo of a cancellation, the entry of the sale or refund that it reverses.
 ---@field other_order? string For a transfer, the other order.
 ---@field paid integer What the order has paid after this entry.

@@ -85,6 +85,8 @@
 ---@field owed? boolean Whether the refund is only owed and has not been made yet.
 ---@field overdraw? boolean Whether the refund may exceed what is left of `payment`, as a chargeback can. The order's
 --- `paid` may then become negative, and the customer owes the difference.
+---@field mistake? boolean Whether `payment` was recorded by mistake, so that no money goes back. It needs version 0.8.0
+--- on every node.
 
 --- The argument of `tx:best`.
 ---@class BestOptions: Closed

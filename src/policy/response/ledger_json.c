@@ -76,6 +76,9 @@ void render_ledger_entry(struct buf *out, const struct store *s, uint32_t serial
     if (entry_is_correction(s, &entry)) {
         json_field_bool(out, "correction", true);
     }
+    if (entry_is_mistake(s, &entry)) {
+        json_field_bool(out, "mistake", true);
+    }
     field_unless_empty(out, "other_order", entry.other_order);
     json_field_int(out, "sold", entry.sold);
     if (entry.lines.len > 0) {

@@ -49,8 +49,21 @@ bool entry_lacks_bill(const struct ledger_entry *entry)
     return !entry->account.billed && (entry->sold != 0 || entry->lines.len > 0);
 }
 
+bool entry_is_mistake(const struct store *s, const struct ledger_entry *entry)
+{
+    if (entry->kind != LEDGER_REFUND || entry->undoes == 0) {
+        return false;
+    }
+    struct ledger_entry payment;
+    ledger_read(s, entry->undoes, &payment);
+    return span_eq(payment.method, entry->method);
+}
+
 bool entry_is_correction(const struct store *s, const struct ledger_entry *entry)
 {
+    if (entry_is_mistake(s, entry)) {
+        return true;
+    }
     /* The second entry of a correction undoes the first with another method. For a payment, they
      * are a refund and a payment. For a refund, they are a payment that undoes it, and a refund. */
     struct ledger_entry other;

@@ -86,8 +86,11 @@ struct row_table report_table(enum report report);
  * and returns its code. */
 int entry_visit_rows(const struct store *s, const struct ledger_entry *entry, enum report report,
                      report_row_cb cb, void *arg, struct error *e);
-/* Returns whether the entry is one of the two that correct a payment's method: a refund, and right
- * after it a payment with another method that undoes it. */
+/* Returns whether the entry takes back a payment that was recorded by mistake: a refund that undoes
+ * the payment with the same method. */
+bool entry_is_mistake(const struct store *s, const struct ledger_entry *entry);
+/* Returns whether the entry takes back a mistake, or is one of the two that correct a payment's
+ * method: a refund, and right after it a payment with another method that undoes it. */
 bool entry_is_correction(const struct store *s, const struct ledger_entry *entry);
 /* Returns whether the entry records a sale without the lines of a bill. */
 bool entry_lacks_bill(const struct ledger_entry *entry);

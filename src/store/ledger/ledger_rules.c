@@ -156,7 +156,7 @@ static bool may_overdraw(const struct store *s, const struct ledger_entry *entry
 }
 
 /* Returns true if `entry` repeats a payment that its order has refunded, withdraws a refund that
- * its order came to owe, reverses one of its sales, or refunds such a repeated payment again
+ * its order came to owe, reverses one of its sales, or takes back one of its payments
  * (feature level 8). */
 static bool may_undo(const struct store *s, const struct ledger_entry *entry)
 {

@@ -2,20 +2,10 @@
 local audit = require "features.access.audit"
 local capabilities = require "engine.capabilities"
 local holders = require "features.payments.holders"
+local mistakes = require "features.payments.mistakes"
 local payment_methods = require "base.payment_methods"
-local plugins = require "engine.active_plugins"
 
-local AT_THE_TILL = { cash = true, card = true }
-
-local function is_recorded_by_hand(method)
-    return payment_methods.of(method:lower()).is_counted and not plugins.providers[method]
-end
-
---- Any other payment with a reference must go on matching a bank's statement or a provider's records.
-local function is_correctable(entry)
-    return is_recorded_by_hand(entry.method) and (AT_THE_TILL[entry.method] or not entry.reference)
-        and entry.at >= entry.recorded_at -- Another system has taken an imported payment.
-end
+local is_correctable, is_recorded_by_hand = mistakes.is_correctable, mistakes.is_recorded_by_hand
 
 --- Lists the payments that can be corrected, each with the order's part of it. Refunds do not lower that part, because
 --- they have their own method.
@@ -61,7 +51,8 @@ local function find_refund(tx, req)
     payments_of(tx, req.order) -- Rejects an order with a `comp` payment.
     local found
     for _, entry in ipairs(tx:ledger(req.order)) do
-        if entry.entry == req.refund and entry.kind == "refund" and not entry.chargeback then found = entry end
+        local is_payout = entry.kind == "refund" and not (entry.chargeback or entry.mistake)
+        if entry.entry == req.refund and is_payout then found = entry end
         if entry.undoes == req.refund then found = nil end
     end
     if found and is_correctable(found) and found.method ~= req.right then return found end

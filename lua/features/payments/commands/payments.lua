@@ -55,6 +55,10 @@ end
 --- that were paid and that must still be refunded.
 local function refund(tx, req)
     reject_guest(tx)
+    if req.mistake then
+        local order, entry = require("features.payments.mistakes").take_back(tx, req)
+        return order or account_response(entry)
+    end
     local balance, newest = (tx:order(req.order) or {}).balance, req.of and table.remove(tx:ledger(req.order))
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
@@ -150,7 +154,10 @@ return {
             If you refund more than the customer is owed, the excess first waives fees that the venue has kept. A refund
             does not cancel seats or lower the price, so the rest becomes a balance that the customer must pay. To
             avoid that, use `goodwill`. Refunds can never exceed the order's payments. If the order already has a refund
-            with this reference, the command records nothing and responds with `"already": true`.]],
+            with this reference, the command records nothing and responds with `"already": true`.
+
+            With `--mistake`, the command takes back a whole payment that staff have recorded but never received. The
+            entry has the marks `correction` and `mistake`, no fee is waived, and the amount is due again.]],
         args = {
             { "order", "string", means = "order", meta = "ORDER", help = "the order's ID" },
             { "amount", "money", selects = true, optional = true,
@@ -165,14 +172,17 @@ return {
                 help = "the ledger entry of the payment to return; defaults to the newest" },
             { "owed", "bool", help = "record that the refund is owed and has not been made yet" },
             { "of", "money", meta = "OWED", help = "the order's `refund_owed` as you saw it; fails if it has changed" },
+            { "mistake", "bool", help = "take back the payment in --payment, which was recorded by mistake" },
         },
         errors = {
-            BADARG = "The method is invalid, the amount is not positive, or `--owed` has no amount.",
+            BADARG = "The method is invalid, the amount is not positive, `--owed` has no amount, or `--mistake` has "
+                .. "anything but `--payment`.",
             NOTFOUND = "The order does not exist and has no ledger entries.",
             DENIED = "The policy's `refund` hook rejects the refund.",
             NOPERM = "Only a manager can pay out what an unpaid gift card has paid.",
             CONFLICT = "The amount exceeds what was paid or would pay out a `comp` payment, the method `gift-card` or "
-                .. "`comp` is not the payment's, `--of` differs, or no refund is owed.",
+                .. "`comp` is not the payment's, `--of` differs, no refund is owed, or `--mistake` names a payment "
+                .. "that staff have not recorded or that is no longer whole.",
         },
         run = refund,
         again = refund_again,

@@ -1,5 +1,6 @@
 --- The command `prices`, which returns what the tickets of an event cost.
 local event_prices = require "features.prices.event_prices"
+local named_places = require "engine.named_places"
 
 --- Implements `prices`, which returns an event's ticket prices, fees and taxes.
 local function prices(tx, req)
@@ -10,7 +11,8 @@ local function prices(tx, req)
     local has_currency = event.currency ~= ""
     return { event = event.id, currency = has_currency and event.currency or tx:raw "null",
         currency_exponent = has_currency and require("usher.money").exponent(event.currency) or nil,
-        prices = event_prices.tickets(tx, event, req.staff), charges = event_prices.charges(tx, event) }
+        prices = event_prices.tickets(tx, event, req.staff), charges = event_prices.charges(tx, event),
+        code_categories = named_places.code_categories(tx, event) }
 end
 
 return {

@@ -41,6 +41,9 @@ local texts = words.declare("plugins/mail", {
     discount_lost_subject = "Amount to pay: {title}",
     discount_lost_text =
         "This order has lost its discount, because the membership was cancelled. Please pay the difference.",
+    still_due_subject = "Amount to pay: {title}",
+    still_due_text = "We recorded a payment for this order by mistake, and have corrected that. Your order remains "
+        .. "valid. Please pay the amount below, even if an earlier mail or invoice says that it is paid.",
     reserved_subject = "Your reservation: {title}",
     reserved_text = "These seats are reserved for you until {deadline}. You get your tickets when you pay.",
     transfer_subject = "Bank details for your order: {title}",

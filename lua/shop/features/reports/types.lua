@@ -107,8 +107,8 @@ local journal_row = {
     { "received?", "money", "The money that the order has received, or given up if it is negative." },
     { "method?", "string", "The method of a payment or refund." },
     { "reference?", "string", "The provider's ID of the payment or refund, or a receipt number." },
-    { "correction?", "boolean", "True for the refund and the payment of `correct-method`, which move no money. Their "
-        .. "`text` is `correction`." },
+    { "correction?", "boolean", "True for the entries of `correct-method` and `refund --mistake`, which move no "
+        .. "money. Their `text` is `correction`." },
 }
 for _, field in ipairs(LINE_FIELDS) do
     table.insert(journal_row, { field[1]:match "[^?]+" .. "?", field[2], field[3] })

@@ -18,7 +18,7 @@ import { whereOf } from "../shared/where.js";
  * @typedef {{ category: string, type: string|null, type_name?: string, price: number, all_in?: number, fees?: number,
  *   per_order?: number, companion?: boolean, ends_at?: number, left?: number, instead_of?: string }} Price */
 /** An event's ticket prices, and the fees (`charges`) for each ticket or order.
- * @typedef {{ currency: string|null, prices: Price[],
+ * @typedef {{ currency: string|null, prices: Price[], code_categories?: string[],
  *   charges?: { text: string, per: "ticket"|"order", price: number }[] }} Prices */
 /** A seat of an order, or `count` tickets for a standing area. `type` is the ticket type.
  * @typedef {{ event: string, seat: string, type?: string, count?: number }} OrderSeat */
@@ -166,6 +166,10 @@ export function typesOf(prices, category) {
 /** Returns whether a ticket type needs a wheelchair space in its order.
  * @param {Prices|undefined} prices @param {string|null} type */
 export const isCompanion = (prices, type) => Boolean(prices?.prices.some((one) => one.type === type && one.companion));
+
+/** Returns the remark that a category is sold only with a code, or "".
+ * @param {Prices|undefined} prices @param {string} category */
+export const codeNote = (prices, category) => prices?.code_categories?.includes(category) ? translate("needs-code") : "";
 
 /** Returns a seat's display name, such as "Stalls, Row C, seat 4". @param {import("../shared/map/house.js").Seat} seat */
 export const placeName = (seat) => seatName({ ...seat, section: seat.row.section, row: seat.row.name });

@@ -69,6 +69,60 @@ exports.reservation = async (/** @type {any} */ given) => {
     await page.goto(await mail.locator("a[href*='/orders/']").first().getAttribute("href") ?? "");
     await page.getByRole("button", { name: "Pay £9.00" }).waitFor();
     await inspect(page, "reservation-link");
+
+    await desk.locator("#pay-cash").click();
+    await desk.locator("#take-back").click();
+    await desk.getByRole("dialog").getByText("it stays booked and no longer expires").waitFor();
+    await inspect(desk, "take-back-reservation");
+    await desk.getByRole("dialog").getByRole("button", { name: "Take back the payment" }).click();
+    await desk.getByText("Recorded by mistake: £9.00, cash").waitFor();
+    await desk.locator("#pay-card").click();
+    await desk.getByRole("button", { name: "Correct £9.00 from card to cash" }).waitFor();
+    assert.equal(await desk.getByRole("button", { name: /^Correct / }).count(), 1);
+    await desk.locator("#take-back").click();
+    await desk.getByRole("dialog").getByRole("button", { name: "Take back the payment" }).click();
+    await desk.getByText("Recorded by mistake: £9.00, card").waitFor();
+    await inspect(desk, "taken-back");
+    assert.match(await (await openMail(page, "Amount to pay", "mail-still-due")).innerText(), /Still to pay: £9\.00/);
+};
+
+exports.rows = async (/** @type {any} */ given) => {
+    const { visit, command } = box(given), event = "play-1";
+    const page = await visit(`/events/${event}?code=PLAY`, PHONE);
+    await page.getByRole("spinbutton", { name: "Child" }).fill("24");
+    await press(page, "Find seats");
+    await page.locator(".notice").getByText("your party sits in several groups").waitFor();
+    await page.locator(".receipt .total").getByText("£162.00").waitFor();
+    await inspect(page, "class-in-rows");
+    await page.getByLabel("One type for all").selectOption({ label: "Child" });
+    await page.locator(".receipt .total").getByText("£156.00").waitFor();
+    assert.equal((await command("orders", { event, status: "held" })).length, 1);
+};
+
+exports.family = async (/** @type {any} */ given) => {
+    const { visit, command } = box(given), event = "play-2";
+    await command("book", { event, customer: "all", seats: ["A1..A11", "B3..B12", "C1..C12"] });
+    const page = await visit(`/events/${event}`, PHONE), finder = page.locator(".finder");
+    await finder.getByRole("spinbutton", { name: "Child" }).fill("1");
+    await press(page, "Find seats");
+    await page.getByText("There are enough seats for your party, but they are not together.").waitFor();
+    await inspect(page, "family-apart");
+    await press(page, "Select separate seats");
+    await page.locator(".receipt .total").getByText("£24.00").waitFor();
+    await press(page, "Remove all");
+    await page.getByRole("gridcell", { name: /, available/ }).nth(2).waitFor();
+
+    await finder.getByRole("spinbutton", { name: "Child" }).fill("2");
+    await press(page, "Find seats");
+    await page.getByText("Only 3 tickets are left, which is too few for your party.").waitFor();
+    await inspect(page, "family-too-large");
+    await page.getByLabel("Email").fill("fay@family.example");
+    await Promise.all([page.waitForResponse(/mail\/wait/), press(page, "Join the waiting list")]);
+    await page.reload();
+    await page.getByRole("heading", { name: "You are number 1 on the waiting list" }).waitFor();
+    const desk = await visit(`/staff/events/${event}/waiting`);
+    await desk.getByRole("row", { name: /fay@family\.example.*2 × Child/ }).waitFor();
+    await inspect(desk, "family-waits");
 };
 
 exports.corrections = async (/** @type {any} */ given) => {
@@ -137,25 +191,34 @@ exports.limits = async (/** @type {any} */ given) => {
     const { visit, command } = box(given);
     await command("add-event", { id: "derby", chart: "ground" });
     const page = await visit("/staff/limits");
-    await page.getByLabel("Category that needs a code online").fill("guests");
+    await page.getByLabel("Category that needs a code online").selectOption("away");
     await page.getByLabel("Code for that category").fill("VISITORS");
-    await press(page, "Rehearse the change");
-    await press(page, "Apply the change");
-    await page.getByText("no event has such a category").waitFor();
-    await page.getByLabel("Category that needs a code online").fill("away");
     await page.getByLabel("That code buys no other category").selectOption({ label: "Yes" });
     await press(page, "Rehearse the change");
     await press(page, "Apply the change");
     await page.getByRole("button", { name: "Apply the change" }).waitFor({ state: "detached" });
     await inspect(page, "all-limits");
     const fan = await visit("/events/derby", PHONE);
-    await fan.getByRole("group", { name: "Away End" }).getByRole("button", { name: "Increase" }).click();
+    const away = fan.getByRole("group", { name: "Away End Only with a code" }).getByRole("button", { name: "Increase" });
+    const home = fan.getByRole("group", { name: "Home End" });
+    await away.click();
     await fan.locator(".notice").getByText("is sold only with a code").waitFor();
+    assert.equal(await fan.locator(".notice .primary").innerText(), "Enter code");
     await inspect(fan, "away-end");
-    await fan.goto(new URL("/events/derby?code=visitors", fan.url()).href);
-    await fan.getByRole("group", { name: "Away End" }).getByRole("button", { name: "Increase" }).click();
+    await press(fan, "Enter code");
+    await fan.locator("#code-input:focus").waitFor();
+    await home.getByRole("button", { name: "Increase" }).click();
+    await fan.getByText("49 tickets left").waitFor();
+    await fan.locator("#code-input").fill("visitors");
+    await press(fan, "Apply");
+    await fan.locator(".code-applied, .code-ignored").waitFor();
+    await away.click();
+    await fan.locator(".notice").getByText("Your code is not valid for Home End. Please remove those tickets first.").waitFor();
+    await inspect(fan, "both-ends");
+    await home.getByRole("button", { name: "Decrease" }).click();
+    await away.click();
     await fan.getByText("8 tickets left").waitFor();
-    await fan.getByRole("group", { name: "Home End" }).getByRole("button", { name: "Increase" }).click();
+    await home.getByRole("button", { name: "Increase" }).click();
     await fan.locator(".notice").getByText("Your code is not valid for Home End.").waitFor();
     await inspect(fan, "home-end");
     await page.getByRole("link", { name: "Gift cards and codes" }).click();
@@ -164,5 +227,5 @@ exports.limits = async (/** @type {any} */ given) => {
     await inspect(page, "group-code");
     await press(page, "Create codes");
     await page.getByText("Access code").first().waitFor();
-    assert.equal((await command("codes")).find((/** @type {any} */ one) => one.code !== "CLASS").group_size, 35);
+    assert.equal((await command("codes")).find((/** @type {any} */ one) => !["CLASS", "PLAY"].includes(one.code)).group_size, 35);
 };

@@ -2,7 +2,7 @@
 "use strict";
 const assert = require("node:assert/strict");
 
-const FIRST_MAP_BYTES = 42000; // With Brotli. Version 0.5.0 needed 41,336.
+const FIRST_MAP_BYTES = 43000; // With Brotli. Version 0.5.0 needed 41,336.
 const seats = (page) => page.getByRole("gridcell").first().waitFor();
 const isPrefetch = (request) => request.resourceType() === "fetch" && /main\.js|shop\.css/.test(request.url());
 

@@ -15,6 +15,8 @@
 #include "sandbox/lua_json.h"
 #include "store/order_fields.h"
 
+#define CORRECTED_REFUNDS_LEVEL 8 /* An older node rejects a refund that undoes an entry. */
+
 void money_push_entry(lua_State *L, uint32_t serial)
 {
     struct buf *json = &vm_of(L)->scratch;
@@ -32,7 +34,7 @@ struct money_request {
     struct span id, method, reference;
     int64_t amount; /* The amount to pay or refund, or 0 if the caller gave none. */
     uint32_t payment, undoes;
-    bool owed, overdraw;
+    bool owed, overdraw, mistake;
 };
 
 struct span money_check_order_id(lua_State *L)
@@ -78,6 +80,8 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
                 lua_copy(L, -1, SLOT_REFERENCE);
             } else if (strcmp(names[i], "undoes") == 0) {
                 r->undoes = entries_check_serial(L, -1, names[i]);
+            } else if (strcmp(names[i], "mistake") == 0) {
+                r->mistake = lua_toboolean(L, -1);
             } else if (i == OPTION_OWED) {
                 r->owed = lua_toboolean(L, -1);
             } else if (i == OPTION_OVERDRAW) {
@@ -251,7 +255,17 @@ static void check_overdraw(lua_State *L, const struct money_request *r)
     }
 }
 
-/* tx:refund(order, {amount=, method=, reference=, owed=, payment=, overdraw=}) records a refund, by
+static void check_mistake(lua_State *L, const struct money_request *r)
+{
+    if (r->payment == 0 || r->owed || r->method.len > 0) {
+        vm_rejectf(L, ERR_BADARG, "mistake needs a payment, and takes neither owed nor a method");
+    }
+    if (store_feature_level(vm_store(L)) < CORRECTED_REFUNDS_LEVEL) {
+        vm_rejectf(L, ERR_CONFLICT, "mistake needs feature level %d", CORRECTED_REFUNDS_LEVEL);
+    }
+}
+
+/* tx:refund(order, {amount=, method=, reference=, owed=, payment=, ...}) records a refund, by
  * default of the amount that is owed to the customer. The amount is divided among the order's
  * payments of the method's kind (money or `comp`) and then the others, newest first, with one
  * ledger entry for each. `payment` restricts the refund to the
@@ -260,12 +274,15 @@ static void check_overdraw(lua_State *L, const struct money_request *r)
 static int tx_refund(lua_State *L)
 {
     static const char *const names[] = { "amount",   "method",  "reference", "owed",
-                                         "overdraw", "payment", NULL };
+                                         "overdraw", "payment", "mistake",   NULL };
     struct store *s = vm_store(L);
     struct money_request r;
     read_request(L, names, "tx:refund", &r);
     if (r.overdraw) {
         check_overdraw(L, &r);
+    }
+    if (r.mistake) {
+        check_mistake(L, &r);
     }
     enum ledger_kind kind = r.owed ? LEDGER_REFUND_OWED : LEDGER_REFUND;
     uint32_t serial = find_reference(L, &r, kind);
@@ -286,6 +303,7 @@ static int tx_refund(lua_State *L)
         }
         struct effect f = money_effect(L, r.id, kind);
         f.payment = numbered->payment;
+        f.undoes = r.mistake ? f.payment : 0;
         f.amount = take_amount(&from_owed, numbered->share.owed) +
                    take_amount(&from_paid, numbered->share.paid);
         if (r.overdraw && from_paid > 0) {
@@ -314,8 +332,6 @@ static int tx_refund(lua_State *L)
 }
 
 /* ---- Correcting ---- */
-
-#define CORRECTED_REFUNDS_LEVEL 8 /* An older node rejects a refund that undoes an entry. */
 
 /* Takes back `refund` with a payment, and makes it again with `method`, as the effect `f`. */
 static void correct_refund(lua_State *L, struct effect f, const struct ledger_entry *refund,

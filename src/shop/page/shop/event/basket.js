@@ -232,14 +232,17 @@ export class Basket {
         this.#on.changed();
     }
 
-    /** Holds the best available seats. @param {{ count: number, tickets?: string[], category?: string }} criteria */
+    /** Holds the best available seats. Resolves to false if none fit. Any other rejection goes to the page as usual.
+     * @param {{ count: number, tickets?: string[], category?: string, split?: boolean }} criteria */
     async holdBest(criteria) {
         try {
             this.setOrder(await requestSeats("best", { events: this.#event, ...criteria }));
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
+            if (error.reason === "no_seats") return false;
             this.#on.rejected(error);
         }
+        return true;
     }
 
     /** Applies the buyer's codes to the order, if there is one. */

@@ -17,7 +17,7 @@ import { notifyEmbedder } from "../frame.js";
 import { mayContinue, openedOrder, rememberOrder } from "../order/own_link.js";
 import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
-import { areaName, describeSeat, isCompanion, placeName, priceOf, rememberTypeNames, titleOf, typeName,
+import { areaName, codeNote, describeSeat, isCompanion, placeName, priceOf, rememberTypeNames, titleOf, typeName,
     typesOf } from "../what.js";
 import { Basket, isBasket, isHeld, isSamePlace, onQueueRejection } from "./basket.js";
 import { createFinder } from "./finder.js";
@@ -29,7 +29,7 @@ import { createPanel } from "./panel.js";
 import { findParty } from "./party.js";
 import { SaleNote, checkPresaleCodes } from "./sale_note.js";
 import { createTicketList } from "./ticket_list.js";
-import { createWaiting } from "./waiting.js";
+import { createWaiting, savedRequests } from "./waiting.js";
 
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 /** @typedef {import("../../shared/map/house.js").Layout} Layout */
@@ -90,7 +90,11 @@ class EventPage {
     #expiredNote = h("div", { class: "note stack", hidden: true });
     /** Holds two kinds of notes: the status of the sale, and reminders of the buyer's other holds. */
     notes = h("div", { class: "event-notes" });
-    #waitingSlot = h("div");
+    #waitingSlot = h("div", { class: "stack" });
+    /** Says why a search has found no seats. */
+    #noFitNote = h("div", { class: "note stack", tabindex: -1, hidden: true });
+    /** The party that does not fit, although tickets are left. @type {import("./waiting.js").Criteria|undefined} */
+    #unseated;
     /** On a phone, the waiting list is below the map, so this note says above it that no seat is left. */
     #soldOutNote = h("p", { class: "note", hidden: true }, h("strong", null, translate("sold-out")));
     /** On a phone, the finder is below the map too. */
@@ -99,7 +103,7 @@ class EventPage {
     /** Whether the code field asks for a presale code. It is undefined until the field exists. @type {boolean|undefined} */
     #asksForPresale;
     #wasOpen;
-    /** The waiting list, which is created when the event first sells out. @type {ReturnType<typeof createWaiting>|null} */
+    /** The waiting list, which is created when it is first needed. @type {ReturnType<typeof createWaiting>|null} */
     #waitingList = null;
     #lastAnnouncement = "";
     #refreshTimer = 0;
@@ -122,7 +126,12 @@ class EventPage {
         this.categories = categoriesByPrice(layout, event.prices);
         this.availability = new Availability(seats);
 
-        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places) });
+        const awaited = savedRequests()[id];
+        if (this.availability.free > 0 && awaited?.count > this.availability.free) this.#unseated = awaited;
+
+        this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places),
+            isChosen: (label) => this.basket.selection().some(({ seat }) => seat === label),
+            onCode: () => this.#openCodeField() });
         this.basket = new Basket(id, { changed: () => this.#render(), rejected: (problem) => this.#showRejection(problem),
             expired: (places) => this.#showExpired(places) });
         const map = this.map = layout.rows.length > 0 ? this.#createMap(seats.taken) : null;
@@ -285,6 +294,11 @@ class EventPage {
         }, forPresale));
     }
 
+    #openCodeField() {
+        this.element.querySelector(".code-field details")?.setAttribute("open", "");
+        this.element.querySelector(".code-field")?.querySelector("input")?.focus();
+    }
+
     /** Applies the buyer's presale and discount codes to the basket. During a presale, the codes are checked even if
      * the basket is empty. */
     async applyCodes() {
@@ -294,13 +308,15 @@ class EventPage {
     }
 
     /** Finds and reserves seats that match the buyer's criteria. Then it shows the seats on the map.
-     * @param {{ count: number, types: Record<string, number>, wheelchairs: number, category: string|null }} criteria */
+     * @param {import("./finder.js").Wish} wish */
     async #findSeats({ count, types, wheelchairs, category }) {
         const { basket, map } = this;
         if (!map) return;
         this.#moveNotice(this.finder);
+        this.#noFitNote.hidden = true;
+        const others = Object.values(types).reduce((sum, one) => sum + one, count);
+        let isSplit = false;
         if (wheelchairs > 0) {
-            const others = Object.values(types).reduce((sum, one) => sum + one, count);
             const places = findParty(map.seats.values(), wheelchairs, others,
                 (seat) => !this.availability.taken.has(seat.label) && (!category || seat.category === category),
                 (name) => this.#wheelchairType(name));
@@ -316,12 +332,41 @@ class EventPage {
             }
             if (places) await basket.select(places); else this.notice.showMessage(translate("no-party"));
         } else {
-            await basket.holdBest({ count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),
-                ...category && { category } });
+            const criteria = { count, tickets: Object.entries(types).map(([type, n]) => `${n}=${type}`),
+                ...category && { category } };
+            isSplit = !await basket.holdBest(criteria);
+            if (isSplit && !await basket.holdBest({ ...criteria, split: true })) {
+                this.#showNoFit({ count: others, types, category: category ?? undefined });
+            }
         }
         if (basket.selection().length === 0) return;
         map.show(basket.selection().map((place) => place.seat));
         this.panel.focus();
+        if (!isSplit) return;
+        this.#moveNotice(this.mapBox);
+        this.notice.showMessage(translate("party-split"));
+    }
+
+    /** Tells a party that it cannot sit together even in groups, and offers the waiting list. The node's search seats
+     * nobody alone, so the page itself offers single seats if there are enough.
+     * @param {import("./waiting.js").Criteria} party */
+    #showNoFit(party) {
+        const { count, category } = party, { free, taken } = this.availability, { prices } = this.event;
+        const seats = [...this.map?.seats.values() ?? []].filter((seat) => !taken.has(seat.label) && !seat.accessible
+            && !seat.companion && (category ? seat.category === category : !codeNote(prices, seat.category))).slice(0, count);
+        const types = Object.entries(party.types ?? {}).flatMap(([type, n]) => Array(n).fill(type));
+        const places = seats.map(({ label }, i) => ({ seat: label, type: types[i] }));
+        const isPossible = seats.length === count;
+        const text = count > free ? translate("too-few-left", { count: free })
+            : translate(isPossible ? "only-apart" : "no-party");
+        fill(this.#noFitNote, h("p", null, text), isPossible && h("button", { type: "button", class: "primary",
+            onclick: () => this.addPlaces(places) }, translate("take-apart")));
+        this.#unseated = party;
+        this.#waitingList = null;
+        this.#render();
+        this.#noFitNote.hidden = false;
+        this.#noFitNote.focus();
+        this.#waitingSlot.scrollIntoView({ block: "nearest" });
     }
 
     /** Tells the buyer that their hold has expired, and offers to hold the same seats or standing tickets again.
@@ -349,14 +394,17 @@ class EventPage {
         this.tickets.element.hidden = Boolean(map) && (!isOpen || this.layout.areas.length === 0);
         this.#showAreaCounts();
         this.#mapHelp.hidden = this.finder.hidden = !isOpen || selection.length > 0 || soldOut;
-        if (soldOut && !this.#waitingList) {
+        const mayWait = soldOut || isOpen && this.#unseated && selection.length === 0;
+        if (mayWait && !this.#waitingList) {
             this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order), Boolean(map),
-                this.event.prices);
-            fill(this.#waitingSlot, this.#waitingList.element);
+                this.event.prices, this.#unseated);
+            fill(this.#waitingSlot, this.#noFitNote, this.#waitingList.element);
         }
-        this.#waitingSlot.hidden = !soldOut;
+        this.#waitingSlot.hidden = !mayWait;
+        if (soldOut || !mayWait) this.#noFitNote.hidden = true;
         this.#soldOutNote.hidden = !soldOut || !NARROW.matches;
         if (basket.isPending()) return;
+        if (basket.order()) this.#unseated = undefined;
         this.#reportOrder(labels);
         this.#followQuotas();
     }

@@ -8,6 +8,8 @@ import { priceRangeLabel } from "../sale.js";
 import { categoryName, isCompanion, limitNote, priceOf, typeName, typesOf } from "../what.js";
 
 /** @typedef {import("../what.js").Prices} Prices */
+/** What a buyer looks for. `count` is the number of full-price tickets, and `types` has the number of each other type.
+ * @typedef {{ count: number, types: Record<string, number>, wheelchairs: number, category: string|null }} Wish */
 
 const MAX_TICKETS = 200; // Enough for a school. The node applies the venue's limits.
 const TYPING_DELAY_MS = 600; // A changed number may hold tickets, so its second digit gets time to follow.
@@ -61,11 +63,8 @@ export const countedTypes = (prices, categories) => [...new Set(categories.flatM
     .filter((type) => type !== null && type !== "wheelchair" && !isCompanion(prices, type));
 
 /** Creates the form that finds seats without the map. The callback `find` is called when the buyer submits the form. If
- * `accessible` is true, the form has a field for wheelchair spaces. In the criteria, `count` is the number of
- * full-price tickets, and `types` has the number of tickets of each other type.
- * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean,
- *   find(criteria: { count: number, types: Record<string, number>, wheelchairs: number, category: string|null }):
- *   Promise<void> }} options */
+ * `accessible` is true, the form has a field for wheelchair spaces.
+ * @param {{ prices: Prices|undefined, categories: string[], accessible: boolean, find(wish: Wish): Promise<void> }} options */
 export function createFinder({ prices, categories, accessible, find }) {
     const types = countedTypes(prices, categories);
     // The form starts with two tickets. They are early-bird tickets if every category has two of the same kind.

@@ -6,7 +6,7 @@ import { publicPath } from "../../shared/paths.js";
 import { translate } from "../../shared/text.js";
 import { whereOf } from "../../shared/where.js";
 import { DateList } from "../programme/dates.js";
-import { categoryName, currentPrice, limitNote, productionPath, timeOf, titleOf, typeName } from "../what.js";
+import { categoryName, codeNote, currentPrice, limitNote, productionPath, timeOf, titleOf, typeName } from "../what.js";
 
 /** @typedef {import("../what.js").ShopEvent} ShopEvent */
 /** @typedef {import("../what.js").Prices} Prices */
@@ -82,10 +82,10 @@ export function feeNote(prices) {
  * @param {ShopEvent} event @param {string[]} categories @param {boolean} accessible */
 export function legend(event, categories, accessible) {
     const categoryItems = categories.map((category, i) => {
-        const price = currentPrice(event.prices, category);
+        const price = currentPrice(event.prices, category), note = codeNote(event.prices, category);
         // The style sheet defines eight category colors, c0 to c7.
         return h("li", null, h("i", { class: `swatch c${i % 8}` }), categoryName(category),
-            price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null);
+            price ? h("strong", null, ` ${money(price, event.prices?.currency)}`) : null, note && ` (${note})`);
     });
     const takenItem = h("li", null, h("i", { class: "swatch taken" }), translate("taken"));
     // U+FE0E makes the browser draw the symbol as text instead of as an emoji.

@@ -30,7 +30,11 @@ export function errorMessage(problem, nameOf) {
     if (problem.reason === "area_full" && Number(problem.json.values?.left) > 0) {
         return `${nameOf(String(problem.json.values?.area))}: ${translate("few-left", { count: problem.json.values?.left })}.`;
     }
-    const translated = translate(problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, { seat });
+    const key = problem.rule ? `rule-${problem.rule}` : `code-${problem.code}`, translated = translate(key, { seat });
+    // A search that has found nothing names no seat, which most texts need.
+    if (!seat && translated !== translate(key, { seat: key })) {
+        return translate(problem.rule === "channels" ? "first-a-code" : "none-suits");
+    }
     // translate() returns the key itself if there is no translation.
     if (!/^(rule|code)-/.test(translated)) return translated;
     // For some error codes, the server's message is suitable for buyers. If the error comes from a venue's own rule
@@ -44,8 +48,10 @@ export function errorMessage(problem, nameOf) {
 }
 
 /** Creates the notice that explains why a selection of seats was rejected. It is hidden at first. `on.nameOf`
- * returns a seat's display name, and `on.onAccept` is called when the buyer accepts the suggested seats.
- * @param {{ nameOf(label: string): string, onAccept(places: import("./basket.js").Place[]): void }} on */
+ * returns a seat's display name, `on.onAccept` is called when the buyer accepts the suggested seats, and `on.onCode`
+ * when the buyer wants to enter a code.
+ * @param {{ nameOf(label: string): string, isChosen?(label?: string): boolean,
+ *   onAccept(places: import("./basket.js").Place[]): void, onCode?(): void }} on */
 export function createNotice(on) {
     const element = h("div", { class: "notice", hidden: true, role: "group", "aria-label": translate("refused") });
     function hide() { element.hidden = true; }
@@ -57,14 +63,20 @@ export function createNotice(on) {
         element, hide,
         /** Shows why a request was rejected. @param {import("../../shared/api.js").Problem} problem */
         show(problem) {
-            const text = errorMessage(problem, on.nameOf);
-            const places = problem.alternatives.map(parsePlace);
+            const isInTheWay = problem.rule === "only_category" && on.isChosen?.(problem.seat);
+            const text = errorMessage(problem, on.nameOf) + (isInTheWay ? ` ${translate("remove-first")}` : "");
+            // Whoever wants the away end has no use for the home end.
+            const needsCode = problem.rule === "channels", places = needsCode ? [] : problem.alternatives.map(parsePlace);
             const names = places.map((place) => (place.count ? `${place.count} × ` : "") + on.nameOf(place.seat)).join("; ");
             const acceptSuggestion = () => {
                 hide();
                 on.onAccept(places);
             };
             fill(element, h("p", null, text),
+                needsCode && on.onCode && h("button", { type: "button", class: "primary", onclick() {
+                    hide();
+                    on.onCode?.();
+                } }, translate("enter-code")),
                 places.length > 0 && h("button", { type: "button", class: "primary", onclick: acceptSuggestion },
                     translate("take-instead", { seats: names })),
                 h("button", { type: "button", class: "quiet", "aria-label": translate("close"), onclick: hide }, "×"));

@@ -10,13 +10,15 @@ import { areaName, categoryName, isCompanion, priceOf, typeName } from "../what.
 /** @typedef {import("./basket.js").Basket} Basket */
 /** @typedef {import("./basket.js").Place} Place */
 
+const GROUP_SEATS_MIN = 5; // From this many seats on, one menu sets the type of all.
+
 /** Creates the basket panel, with the chosen seats, their price and the button that continues to the checkout.
  * @param {{ basket: Basket, prices: import("../what.js").Prices|undefined, nameOf(label: string): string,
  *   categoryOf(label: string): string, isAccessible(label: string): boolean, title: string,
  *   onContinue(order: import("../what.js").Order): void }} options */
 export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, title, onContinue }) {
     const list = h("ul", { class: "chosen" });
-    const cost = h("div");
+    const cost = h("div"), forAll = h("label");
     const next = h("button", { type: "button", class: "primary next", onclick: async () => {
         const order = await basket.settledOrder();
         if (order) onContinue(order);
@@ -26,7 +28,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
     const countdown = createCountdown({ extend: () => basket.extend(), ended: () => basket.expire() });
     const element = h("section", { class: "basket stack", "aria-labelledby": "basket", hidden: true },
         h("div", { class: "apart" }, h("h2", { id: "basket" }, title), countdown.element), countdown.question,
-        list, cost, h("div", { class: "basket-bar" }, barText, next),
+        forAll, list, cost, h("div", { class: "basket-bar" }, barText, next),
         h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, translate("give-back")));
 
     /** Returns a category's types, with the current early-bird price in place of each that has one. A ticket keeps its
@@ -66,6 +68,26 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             types.map((type) => h("option", { value: type ?? "", selected: (place.type ?? null) === type },
                 typeLabel(category, type))));
     }
+    /** Returns the menu that gives a group's seats one type, or false if there is no choice. Wheelchair users and their
+     * companions keep their types. */
+    function groupChoice() {
+        const isUsual = (/** @type {string|null} */ type) => type !== "wheelchair" && !isCompanion(prices, type);
+        const seats = basket.selection().filter(({ count, type }) => !count && isUsual(type ?? null));
+        const regularTypes = (/** @type {Place} */ { seat }) => prices?.prices
+            .filter((one) => one.category === categoryOf(seat) && one.instead_of === undefined).map((one) => one.type) ?? [];
+        const types = seats.length < GROUP_SEATS_MIN ? [] : seats.map(regularTypes)
+            .reduce((shared, own) => shared.filter((type) => own.includes(type))).filter(isUsual);
+        const menu = h("select", { onchange() {
+            const chosen = /** @type {(string|null)[]} */ ([]), wanted = types[menu.selectedIndex - 1];
+            basket.select(basket.selection().map((place) => {
+                if (!seats.includes(place)) return place;
+                const type = offeredType(prices?.prices, categoryOf(place.seat), wanted, chosen);
+                chosen.push(type);
+                return { seat: place.seat, ...type && { type } };
+            }));
+        } }, h("option", null, translate("choose")), types.map((type) => h("option", null, typeName(type))));
+        return types.length > 1 && menu;
+    }
     /** Returns a seat's category, and its price on the receipt. The price is left out until the node has held the seat,
      * if tickets of this kind differ in price, or if the menu of ticket types shows one.
      * @param {Place} place @param {boolean} hasMenu */
@@ -98,9 +120,13 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
             element.hidden = wanted.length === 0;
             const hadFocus = element.contains(document.activeElement);
             const focusedSeat = document.activeElement?.closest("[data-seat]")?.getAttribute("data-seat");
+            const groupMenu = groupChoice(), wasInGroupMenu = forAll.contains(document.activeElement);
+            forAll.hidden = !groupMenu;
+            fill(forAll, groupMenu && [translate("one-type"), groupMenu]);
             fill(list, wanted.map(row));
             // Rebuilding the list loses the focus. Give it to the same seat's menu, or else to the Continue button.
-            const field = focusedSeat ? list.querySelector(`[data-seat="${CSS.escape(focusedSeat)}"] select`) : null;
+            const field = focusedSeat ? list.querySelector(`[data-seat="${CSS.escape(focusedSeat)}"] select`)
+                : wasInGroupMenu && groupMenu;
             if (field instanceof HTMLElement) field.focus();
             else if (hadFocus && !element.contains(document.activeElement)) next.focus();
             const isPriced = basket.spareAreas().length === 0; // Otherwise the order still has more tickets.

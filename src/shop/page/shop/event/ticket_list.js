@@ -2,7 +2,7 @@
 import { h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
 import { translate } from "../../shared/text.js";
-import { areaName, isCompanion, limitNote, priceOf, typeName, typesOf } from "../what.js";
+import { areaName, codeNote, isCompanion, limitNote, priceOf, typeName, typesOf } from "../what.js";
 import { isSamePlace } from "./basket.js";
 import { stepper } from "./finder.js";
 
@@ -48,7 +48,8 @@ function areaGroup({ area, category }, { prices, onChange }) {
         /** @param {Place[]} selection @param {Map<string, number>} freeByArea @param {boolean} isOpen */
         update(selection, freeByArea, isOpen) {
             const free = freeByArea.get(area) ?? 0;
-            left.textContent = isOpen ? translate(free > 0 ? "places-left" : "sold-out", { count: free }) : "";
+            left.textContent = [codeNote(prices, category),
+                isOpen && translate(free > 0 ? "places-left" : "sold-out", { count: free })].filter(Boolean).join(" · ");
             // A buyer who gives back the last tickets keeps the focus until the node reports them as free.
             const isInUse = selection.some(({ seat }) => seat === area) || element.contains(document.activeElement);
             element.disabled = !isOpen || (free <= 0 && !isInUse);

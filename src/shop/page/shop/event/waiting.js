@@ -1,5 +1,5 @@
-/* The waiting list of a sold-out event. When seats become available, the node holds them for the first customer on the
- * list whose request can be met with these seats. */
+/* The waiting list of an event that has no seats for a party. When seats become available, the node holds them for the first
+ * customer on the list whose request can be met with these seats. */
 import { Problem, request } from "../../shared/api.js";
 import { announce, fill, h } from "../../shared/dom.js";
 import { language, translate } from "../../shared/text.js";
@@ -20,7 +20,7 @@ const DEFAULT_SEAT_COUNT = 2;
 
 /** Returns the buyer's waiting list requests by event ID. They are kept in localStorage so that they survive a reload.
  * @returns {Record<string, Criteria>} */
-function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
+export function savedRequests() { return JSON.parse(browserStore.getItem(STORAGE_KEY) ?? "{}"); }
 
 /** Returns whether this browser has put the buyer on an event's waiting list. @param {string} event */
 export const isOnWaitingList = (event) => Object.hasOwn(savedRequests(), event);
@@ -35,8 +35,9 @@ function saveRequest(event, criteria) {
 
 /** Creates the waiting list section. The callback `offered` is called with the order once seats are held for the buyer.
  * @param {string} event @param {string[]} categories @param {(order: import("../what.js").Order) => void} offered
- * @param {boolean} hasSeats @param {import("../what.js").Prices|undefined} prices */
-export function createWaiting(event, categories, offered, hasSeats, prices) {
+ * @param {boolean} hasSeats @param {import("../what.js").Prices|undefined} prices
+ * @param {Criteria} [party] The party that does not fit, if the event is not sold out. The form starts with it. */
+export function createWaiting(event, categories, offered, hasSeats, prices, party) {
     const element = h("section", { class: "waiting stack", "aria-labelledby": "waiting" });
     // The form has an email field only if the server provides a route that registers the buyer's address.
     const addressRoute = featureRoute("waiting_route"), email = addressRoute ? emailField() : null;
@@ -79,11 +80,14 @@ export function createWaiting(event, categories, offered, hasSeats, prices) {
         // An early-bird price may have ended by the time of an offer.
         const others = countedTypes(prices, categories)
             .filter((type) => !prices?.prices.some((one) => one.type === type && one.instead_of !== undefined))
-            .map((type) => ({ type: String(type), field: stepper(typeName(type), priceLabel(prices, type), 0) }));
-        const count = others.length > 0 ? stepper(typeName(null), priceLabel(prices, null), DEFAULT_SEAT_COUNT)
-            : stepper(translate(hasSeats ? "seats" : "tickets"), "", DEFAULT_SEAT_COUNT);
+            .map((type) => ({ type: String(type), field: stepper(typeName(type), priceLabel(prices, type),
+                party?.types?.[String(type)] ?? 0) }));
+        const untyped = others.reduce((left, { field }) => left - field.value(), party?.count ?? DEFAULT_SEAT_COUNT);
+        const count = others.length > 0 ? stepper(typeName(null), priceLabel(prices, null), untyped)
+            : stepper(translate(hasSeats ? "seats" : "tickets"), "", untyped);
         const categorySelect = h("select", null, h("option", { value: "" }, translate("anywhere")),
-            categories.map((category) => h("option", { value: category }, categoryName(category))));
+            categories.map((category) => h("option", { value: category, selected: category === party?.category },
+                categoryName(category))));
         function submit() {
             const address = email?.read();
             const isAddressInvalid = address && email?.validate();
@@ -93,8 +97,8 @@ export function createWaiting(event, categories, offered, hasSeats, prices) {
                 types: Object.fromEntries(wanted.map(({ type, field }) => [type, field.value()])),
                 category: categorySelect.value || undefined, mailed: Boolean(address) }, address);
         }
-        fill(element, h("h2", { id: "waiting" }, translate("sold-out")), h("p", null, translate("waiting-text")), count.element,
-            others.map(({ field }) => field.element),
+        fill(element, h("h2", { id: "waiting" }, translate(party ? "waiting-list" : "sold-out")),
+            h("p", null, translate("waiting-text")), count.element, others.map(({ field }) => field.element),
             categories.length > 1 && h("label", null, translate("where"), categorySelect),
             email?.element, email && h("p", { class: "soft small" }, translate("waiting-mail")),
             errorText && h("p", { class: "fault", role: "alert" }, errorText),

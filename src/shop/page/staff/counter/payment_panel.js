@@ -20,7 +20,7 @@ import words from "../words/counter.js";
 /** An entry of the ledger, which records an order's payments and refunds.
  * @typedef {{ kind: string, at: number, amount: number, currency?: string, method?: string, reference?: string,
  *   user?: string, chargeback?: boolean, sold: number, recorded_at: number,
- *   entry: number, payment?: number, correction?: boolean, undoes?: number,
+ *   entry: number, payment?: number, correction?: boolean, mistake?: boolean, undoes?: number,
  *   lines?: { count: number, event: string }[] }} LedgerEntry */
 /** What is still owed from one payment.
  * @typedef {{ payment?: number, method?: string, open: number, automatic?: boolean }} OpenRefund */
@@ -57,19 +57,20 @@ function saleText({ lines = [], sold, currency }) {
 }
 
 /** @param {LedgerEntry} entry @param {LedgerEntry} [next] */
-function ledgerWord({ kind, chargeback, correction, entry, method }, next) {
+function ledgerWord({ kind, chargeback, correction, mistake, entry, method }, next) {
+    if (mistake) return "correction";
     // The first of a correction's two entries takes the wrong one back.
     if (correction && next?.undoes === entry && next.method !== method) return "correction";
     return chargeback ? "chargeback" : kind;
 }
 
-/** Returns the entries without those that had the wrong method, and without those that took them back.
+/** Returns the entries without those that were mistakes or had the wrong method, and without those that took them back.
  * @param {LedgerEntry[]} entries */
 export function withoutCorrected(entries) {
     const wrong = new Set(entries.flatMap(({ correction, payment }) => correction && payment ? [payment] : []));
     const undone = new Set(entries.map(({ correction, undoes }) => correction && undoes));
-    return entries.filter(({ kind, correction, entry, payment, undoes }) =>
-        kind === "refund" ? !undone.has(entry) && (!correction || undoes) : !wrong.has(payment ?? entry));
+    return entries.filter(({ kind, correction, mistake, entry, payment, undoes }) =>
+        kind === "refund" ? !mistake && !undone.has(entry) && (!correction || undoes) : !wrong.has(payment ?? entry));
 }
 
 /** Returns the button that takes back a payment which staff have recorded today, or null unless it is the order's last entry.
@@ -80,9 +81,9 @@ function takeBackButton(desk, order, last, errorSlot) {
     if (!isOwn || keepsFees || last.at < startOfToday() || order.status !== "booked" || !can("refund")) return null;
     const values = { amount: money(last.amount, last.currency), method: methodName(last.method) };
     return actionButton({ id: "take-back", class: "quiet small" }, t("take-back"), errorSlot, async () => {
-        if (!await confirmDialog(t("take-back-question", values), t("take-back"), { text: t("take-back-text") })) return;
-        const after = await runChecked("usher:refund", { order: order.order, amount: last.amount, payment: last.entry },
-            { of: order.refund_owed ?? 0 });
+        const text = [t("take-back-text"), t("take-back-booked"), t("take-back-sent")].join(" ");
+        if (!await confirmDialog(t("take-back-question", values), t("take-back"), { text })) return;
+        const after = await runCommand("usher:refund", { order: order.order, payment: last.entry, mistake: true });
         await desk.showOrder(after, t("taken-back", values));
     });
 }

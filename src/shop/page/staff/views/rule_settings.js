@@ -1,7 +1,7 @@
 /* The form for the settings that the policy declares. A manager sees what a change would have done before it applies. */
 import { fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
-import { runCommand } from "../data/ask.js";
+import { fetchAll, runCommand } from "../data/ask.js";
 import { venueCurrency } from "../data/venue.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { failureOf } from "../parts/deployment_check.js";
@@ -24,10 +24,21 @@ function otherLimits({ limited, share = 0, seats = 0 }) {
         h("p", null, t("list-limits"), " ", h("a", { href: staffUrl("productions") }, navLabel("/staff/productions"))));
 }
 
+/** Lets a manager choose the category that needs a code, because a misspelt one protects nothing.
+ * @param {import("../parts/settings_fields.js").Setting[]} settings */
+async function offerCategories(settings) {
+    const setting = settings.find(({ name }) => name === "category_behind_code");
+    if (!setting) return;
+    /** @type {{ categories: string[] }[]} */
+    const charts = await fetchAll("charts");
+    setting.choices = [...new Set([...charts.flatMap(({ categories }) => categories), setting.value].filter(Boolean))].sort();
+}
+
 /** Opens the view. */
 export async function open() {
     const [current, currency, guests] = await Promise.all([runCommand("usher:policy-settings"), venueCurrency(),
         runCommand("usher:guest-share")]);
+    await offerCategories(current.settings);
     const fields = settingsFields("", current.settings, currency), result = h("div", { class: "stack" });
     const rehearse = h("button", { class: "primary" }, t("try-change"));
     /** @param {string} text */

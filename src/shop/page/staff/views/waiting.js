@@ -1,7 +1,9 @@
 /* An event's waiting list, in queue order. The server automatically offers seats to these customers when seats become
  * available. */
 import { fill, h } from "../../shared/dom.js";
+import { typeName } from "../counter/basket_lines.js";
 import { actionButton, focusFault, phoneFault, textField } from "../counter/fields.js";
+import { can } from "../data/access.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { contactOf, nameOf, newCustomer } from "../data/contacts.js";
 import { placeNames, shortTime, titleOf } from "../data/words.js";
@@ -17,7 +19,7 @@ import words from "../words/events.js";
 const t = useWords(words);
 useStyles("counter");
 
-const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100;
+const POLL_MS = 5000, WAITS_MAX = 1000, HOLDS_MAX = 100, ADDRESSES_PAGE = 100;
 
 /** Returns the form that adds a customer to an event's waiting list.
  * @param {string} event @param {() => Promise<void>} onAdded Called after a customer has been added. */
@@ -53,17 +55,33 @@ function offerNote(order, event) {
         contactOf(order).phone, h("span", { class: "below" }, offerText));
 }
 
+/** Returns an event's waiting list, with the addresses that guests of the shop have left. @param {string} event */
+async function fetchWaits(event) {
+    const list = await fetchAll("waits", { event }, WAITS_MAX);
+    const unnamed = can("mail-waiters") ? list.filter((wait) => !wait.contact) : [];
+    for (let at = 0; at < unnamed.length; at += ADDRESSES_PAGE) {
+        const page = unnamed.slice(at, at + ADDRESSES_PAGE);
+        /** @type {{ customer: string, email: string }[]} */
+        const found = await runCommand("mail-waiters", { event, customers: page.map(({ customer }) => customer) });
+        for (const wait of page) wait.email = found.find(({ customer }) => customer === wait.customer)?.email;
+    }
+    return list;
+}
+
 /** Opens the waiting list of an event. @param {import("../staff.js").Context} context */
 export async function open({ params: [id] }) {
     /** @type {import("../parts/table.js").Column[]} */
     const columns = [[t("name")], [t("position"), "number wide"], [t("seats")], [t("joined"), "wide"], ["", "number"]];
-    const event = await fetchEvent(id), body = h("tbody"), errorSlot = h("div"), offers = h("div", { class: "stack" });
+    const [event, { prices }] = await Promise.all([fetchEvent(id), runCommand("usher:prices", { event: id })]);
+    const body = h("tbody"), errorSlot = h("div"), offers = h("div", { class: "stack" });
     const summary = h("p", { class: "soft", role: "status" }), table = dataTable(columns, body);
     let shown = ""; // The data that is currently on the screen, as JSON.
 
     /** Returns the table row for one waiting customer, with a button that removes them from the list. @param {any} wait */
     function rowOf(wait) {
         const name = nameOf(wait);
+        const types = Object.entries(wait.tickets ?? {}).map(([type, count]) =>
+            `${count} × ${typeName(prices.find((/** @type {{ type: string|null }} */ one) => one.type === type) ?? { type })}`);
         const remove = actionButton({ class: "danger quiet", "aria-label": `${t("remove")} ${name}` }, t("remove"), errorSlot,
             async () => {
                 if (!await confirmDialog(t("wait-remove", { name }), t("remove"), { danger: true })) return;
@@ -71,10 +89,11 @@ export async function open({ params: [id] }) {
                 await refresh();
             });
         return tableRow(columns, [[h("bdi", null, name), h("small", { class: "below" }, contactOf(wait).phone)], wait.place,
-            [wait.count, wait.category].filter(Boolean).join(", "), shortTime(wait.since), remove]);
+            [[wait.count, wait.category].filter(Boolean).join(", "), h("small", { class: "below" }, types.join(", "))],
+            shortTime(wait.since), remove]);
     }
     async function refresh() {
-        const [list, holds] = await Promise.all([fetchAll("waits", { event: id }, WAITS_MAX),
+        const [list, holds] = await Promise.all([fetchWaits(id),
             runCommand("orders", { event: id, status: "held", limit: HOLDS_MAX })]);
         // When the server holds seats for a customer from the waiting list, it sets `waited_since` on the order.
         const offered = holds.filter((/** @type {Order} */ order) => order.metadata?.waited_since);

@@ -164,6 +164,8 @@ export default {
         "take-back": "Take back the payment",
         "take-back-question": "Take back the payment of {amount} ({method})?",
         "take-back-text": "Use this if you have recorded it by mistake. The tickets stay valid, and the amount is due again.",
+        "take-back-booked": "If this was a reservation, it stays booked and no longer expires.",
+        "take-back-sent": "An invoice that was already issued stays as it is, even if it says that it is paid.",
         "taken-back": "The payment of {amount} is taken back.",
         "method-corrected": "The payment method is corrected.",
         "ledger-comp": "no charge",

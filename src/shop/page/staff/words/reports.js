@@ -113,7 +113,7 @@ export default {
         "line-refund": "Refund",
         "line-transfer_out": "Moved to another order",
         "line-transfer_in": "Moved from another order",
-        "line-correction": "Correction of the payment method",
+        "line-correction": "Correction of a payment",
         "line-not_recorded": "Sale without details",
         "line-credit": "{kind} (credit)",
         "line-adjustment": "Adjustment",
