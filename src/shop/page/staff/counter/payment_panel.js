@@ -77,8 +77,7 @@ export function withoutCorrected(entries) {
  * @param {Desk} desk @param {Order} order @param {LedgerEntry|undefined} last @param {Element} errorSlot */
 function takeBackButton(desk, order, last, errorSlot) {
     const isOwn = last?.kind === "payment" && ["cash", "card", "transfer"].includes(last.method ?? "") && !last.reference;
-    const keepsFees = (order.paid ?? 0) + (order.balance ?? 0) > order.price; // A refund would waive them.
-    if (!isOwn || keepsFees || last.at < startOfToday() || order.status !== "booked" || !can("refund")) return null;
+    if (!isOwn || last.at < startOfToday() || order.status !== "booked" || !can("refund")) return null;
     const values = { amount: money(last.amount, last.currency), method: methodName(last.method) };
     return actionButton({ id: "take-back", class: "quiet small" }, t("take-back"), errorSlot, async () => {
         const text = [t("take-back-text"), t("take-back-booked"), t("take-back-sent")].join(" ");
