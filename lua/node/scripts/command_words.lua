@@ -253,6 +253,7 @@ function M.of_list(values, define, is_line)
     end
     while type(values[strings + 1]) == "string" do strings = strings + 1 end
     if is_plain and strings == last then return values end -- A large batch is not copied.
+    ---@type string[]
     local words = { nil, nil, nil, nil, nil, nil } -- Growing it is slow.
     for i = 1, last do
         local value = values[i]
