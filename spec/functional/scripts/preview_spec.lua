@@ -184,7 +184,7 @@ describe("a script for 0.8", function()
         local text = run(0, "--review", "--yes")
         assert.matches(("--until %sT19:00:00+09:00"):format(day), text, 1, true)
         assert.matches(("held until %sT19:00:00+09:00"):format(day), text, 1, true)
-        assert.not_matches("%dZ", text)
+        assert.not_matches(":%d%dZ", text)
     end)
 
     it("says how to get past a limit without a terminal", function()

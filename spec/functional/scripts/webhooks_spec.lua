@@ -227,14 +227,17 @@ describe("webhooks", function()
         local folder = select(2, process.run { "find", c.dir, "-name", "webhooks" }):match "[^\n]+"
         local function file(number) return ("%s/%012d"):format(folder, number) end
         local changes = 0
+        --- Fills one file of 4 MiB. Only small changes follow, so that a slow disk cannot fill the next file too.
         local function fill_until(number)
             local link = c:connect(1)
+            local function change(bytes)
+                changes = changes + 1
+                local attributes = json.encode { change = changes, text = ("x"):rep(bytes) }
+                assert(link:call("set-event", "1", "--attributes", attributes))
+            end
+            for _ = 1, 70 do change(60000) end
             process.wait_for("a new file", 60, function()
-                for _ = 1, 4 do
-                    changes = changes + 1
-                    local attributes = json.encode { change = changes, text = ("x"):rep(60000) }
-                    assert(link:call("set-event", "1", "--attributes", attributes))
-                end
+                change(1)
                 return uv.fs_stat(file(number))
             end)
             link:close()
