@@ -39,13 +39,19 @@ static struct sim_node *settled_leader(struct sim_world *w, unsigned voters)
 struct handover {
     struct sim_world *w;
     uint64_t term;
+    bool is_done;
+    uint64_t end_ms; /* When a successor was first ready, which may be long before a node exits. */
 };
 
 static bool has_successor(void *arg)
 {
-    const struct handover *h = arg;
-    const struct sim_node *leader = world_leader(h->w);
-    return leader != NULL && leader->cluster->raft.current_term > h->term;
+    struct handover *h = arg;
+    if (!h->is_done) {
+        const struct sim_node *leader = world_leader(h->w);
+        h->is_done = leader != NULL && leader->cluster->raft.current_term > h->term;
+        h->end_ms = sim_now(h->w->sim);
+    }
+    return h->is_done;
 }
 
 static void hand_over(struct sim_world *w, struct sim_node *leader)
@@ -55,14 +61,14 @@ static void hand_over(struct sim_world *w, struct sim_node *leader)
         sim_batches_send(w->batches, sender, 2);
         sim_run(w->sim, 1);
     }
-    struct handover h = { w, leader->cluster->raft.current_term };
+    struct handover h = { .w = w, .term = leader->cluster->raft.current_term };
     const uint64_t start_ms = sim_now(w->sim), limit_ms = leader->cluster->election_ms;
     switch (sim_rand(w->sim, 3)) {
     case 0: cluster_transfer(leader->cluster, "", on_nothing, NULL); break;
     case 1: cluster_drain(leader->cluster, true); break;
     default:
         if (voters_count(leader->cluster) > 2) {
-            world_stop(leader);
+            world_stop_watching(leader, has_successor, &h);
         } else {
             cluster_transfer(leader->cluster, "", on_nothing, NULL);
         }
@@ -71,9 +77,9 @@ static void hand_over(struct sim_world *w, struct sim_node *leader)
         sim_batches_send(w->batches, sender, 2);
     }
     (void)sim_run_until(w->sim, SETTLE_MS_MAX, has_successor, &h);
-    if (sim_now(w->sim) - start_ms >= limit_ms) {
+    if (!h.is_done || h.end_ms - start_ms >= limit_ms) {
         world_violation(w, "%s takes %" PRIu64 " ms to hand over in a healthy cluster",
-                        leader->address, sim_now(w->sim) - start_ms);
+                        leader->address, h.end_ms - start_ms);
     }
     if (leader->running) {
         cluster_drain(leader->cluster, false);

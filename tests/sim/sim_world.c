@@ -261,16 +261,31 @@ void world_resume(struct sim_node *n)
 }
 
 static void on_stopped(void *arg) { ((struct sim_node *)arg)->stopped = true; }
-static bool is_stopped(void *arg) { return ((struct sim_node *)arg)->stopped; }
+
+struct stop_wait {
+    struct sim_node *node;
+    bool (*watch)(void *arg); /* May be NULL. */
+    void *arg;
+};
+
+static bool is_stopped(void *arg)
+{
+    const struct stop_wait *wait = arg;
+    if (wait->watch != NULL) {
+        (void)wait->watch(wait->arg);
+    }
+    return wait->node->stopped;
+}
 
 /* Returns false if the cluster does not shut down, and its memory is then leaked. */
-static bool stop_cluster(struct sim_node *n)
+static bool stop_cluster(struct sim_node *n, bool (*watch)(void *arg), void *arg)
 {
+    struct stop_wait wait = { n, watch, arg };
     n->running = false;
     job_runner_free(n->job_runner);
     n->job_runner = NULL;
     cluster_stop(n->cluster, on_stopped, n);
-    if (!sim_run_until(n->w->sim, 30000, is_stopped, n)) {
+    if (!sim_run_until(n->w->sim, 30000, is_stopped, &wait)) {
         world_violation(n->w, "%s does not shut down", n->address);
     }
     return n->stopped;
@@ -283,18 +298,20 @@ void world_crash(struct sim_node *n, enum sim_crash how)
     }
     world_resume(n);
     sim_crash(n->env, how);
-    if (stop_cluster(n)) {
+    if (stop_cluster(n, NULL, NULL)) {
         free_service(n);
     }
 }
 
-void world_stop(struct sim_node *n)
+void world_stop(struct sim_node *n) { world_stop_watching(n, NULL, NULL); }
+
+void world_stop_watching(struct sim_node *n, bool (*watch)(void *arg), void *arg)
 {
     if (!world_is_up(n)) {
         return;
     }
     sim_count(n->w->sim, SIM_N_STOP);
-    const bool has_stopped = stop_cluster(n);
+    const bool has_stopped = stop_cluster(n, watch, arg);
     /* After a failed sync, the page cache holds data that the disk does not. */
     sim_crash(n->env, n->fatal ? SIM_POWER_LOSS : SIM_KILL);
     if (has_stopped) {

@@ -85,6 +85,8 @@ void world_start(struct sim_node *n);
 void world_crash(struct sim_node *n, enum sim_crash how);
 /* Stops a node as a signal does, so that a leader first hands over. */
 void world_stop(struct sim_node *n);
+/* The same, and calls `watch` after every event until the node has exited. */
+void world_stop_watching(struct sim_node *n, bool (*watch)(void *arg), void *arg);
 void world_set_clock(struct sim_node *n, int64_t offset_ms);
 /* Returns true if the node's process runs, has not failed, and is not paused. */
 bool world_is_up(const struct sim_node *n);
