@@ -16,6 +16,8 @@ local INTERNAL = { base = true, engine = true, features = true }
 --- What to do instead of using a global that the sandbox lacks.
 local REMEDIES = {
     os = "the time is tx.now, or now() outside a transaction, and usher.time has dates",
+    date = 'use require("usher.time").date',
+    time = 'use require("usher.time").ms',
     io = "store data with tx:set, and write messages with print",
     tx = "make it the function's first parameter",
     rules = 'start the file with local rules = require "usher.rules"',

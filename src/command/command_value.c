@@ -409,7 +409,7 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
     case ARG_MONEY:
         return text_int64(v->text, &v->number)
                    ? 0
-                   : invalid_value(e, v->text, "an amount in minor units (cents)");
+                   : invalid_value(e, v->text, "an amount in minor units, such as 500 for 5.00");
     case ARG_BOOL: return check_bool(v, e);
     case ARG_JSON: return check_json(def, v, e);
     case ARG_DURATION:

@@ -110,8 +110,8 @@ end
 function M.judge(report, kind, args)
     if not report.stopped then program.note(verdict.printable(summary(report, kind))) end
     if report.not_rebuilt > 0 then
-        program.note(counted(report.not_rebuilt, "request") .. " could not be replayed: the state of that time cannot "
-            .. "be rebuilt or does not admit this " .. kind .. ", or the result differs without it too")
+        program.note(counted(report.not_rebuilt, "request") .. " could not be replayed, as after a random choice or "
+            .. "under an earlier policy, so the rehearsal says nothing about how this " .. kind .. " treats them")
     end
     for _, warning in ipairs(verdict.warnings(report, kind)) do program.note("warning: " .. warning) end
     if not program.has_option(args, "--force") then

@@ -192,6 +192,7 @@ describe("policy deploy", function()
 
     it("shows the warnings of `policy check`", function()
         cluster.write(c.dir .. "/brief.lua", "return policy { hold_ttl = 15 }")
+        has(select(2, c:run("policy", "check", c.dir .. "/brief.lua")), "bytes, 1 warning\npolicy.lua:1: ")
         local status, _, err = c:run("policy", "deploy", c.dir .. "/brief.lua", "--no-test", "--dry-run")
         assert.equal(0, status, err)
         has(err, "warning: policy.lua:1: hold_ttl = 15 means 15 seconds")

@@ -68,6 +68,8 @@ describe("check warns about", function()
         ["a key that is written twice"] = { policy "rules = { rules.no_orphans() }, rules = {}",
             "the key 'rules' replaces the one in line 2" },
         ["the system's clock"] = { check "if os.time() > 0 then end", "there is no global 'os'; the time is tx.now" },
+        ["a script's date"] = { check "print(date(tx.now).hour)", 'use require("usher.time").date' },
+        ["a script's time"] = { check 'print(time "2080-01-01")', 'use require("usher.time").ms' },
         ["a message from a seat function"] = { seat 'if seat.accessible then return "no" end return true',
             "this result allows the seat" },
         ["a rejection that a hook returns"] = { policy(hook 'return nil, "sold out"'), "a hook's results are ignored" },

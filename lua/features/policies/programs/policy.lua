@@ -72,8 +72,10 @@ local function check(o)
     local _ <close>, files = program.amending(in_path, compile, bundle)
     local count, bytes = 0, 0
     for _, text in pairs(files) do count, bytes = count + 1, bytes + #text end
-    io.stdout:write(("%s is valid: %s, %d bytes\n"):format(path, program.counted(count, "file"), bytes))
-    for _, warning in ipairs(mistakes("policy", files)) do io.stdout:write((warning:gsub("%c", "?")), "\n") end
+    local warnings = mistakes("policy", files)
+    io.stdout:write(("%s is valid: %s, %d bytes%s\n"):format(path, program.counted(count, "file"), bytes,
+        #warnings > 0 and ", " .. program.counted(#warnings, "warning") or ""))
+    for _, warning in ipairs(warnings) do io.stdout:write((warning:gsub("%c", "?")), "\n") end
 end
 
 --- A folder or a policy.lua is tested by all specs in the folder. Any other file NAME.lua is tested only by
