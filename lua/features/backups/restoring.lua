@@ -150,7 +150,7 @@ end
 local function load(restorer, o, point)
     return program.amending(function(problem)
         if o.has_only_recovery_key and not o.backup and select(2, restorer:first_base(point)) then
-            problem.message = "the backup is encrypted with another recovery key"
+            problem.code, problem.message = "BADARG", "the backup is encrypted with another recovery key"
             problem.hint = "use the key that was in force when it was written (docs/operate/backup.md)"
         end
     end, restorer.load, restorer, point, o.backup)
@@ -160,7 +160,8 @@ end
 --- whole if no copy has some of the entries. A wrong key is never a reason for either.
 local function load_whole(restorer, o, point, cluster, folders)
     local summary, problem = program.try(load, restorer, o, point)
-    if problem and o.download and not select(2, restorer:first_base(point)) and o.download.add_older() then
+    if problem and select(2, restorer:first_base(point)) then error(problem) end
+    if problem and o.download and o.download.add_older() then
         restorer:open_archive(o.archive)
         if folders then restorer:keep_folders(cluster, folders) end
         summary, problem = program.try(load, restorer, o, point)

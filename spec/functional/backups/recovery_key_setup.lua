@@ -42,7 +42,9 @@ local function open_shop(n)
         profile = ('web = { listen = "localhost:%d" }, archive = "ARCHIVE", KEYS'):format(web.port) }
     profile = files.read(c.config):gsub("ARCHIVE", c.dir .. "/archive")
     configure(FROM_FILE)
-    local key = master_key()
+    local words = select(3, process.run { cluster.usher, "config", "recovery-key" }):match ": (%S+)\n"
+    files.write(c.dir .. "/first-words", words)
+    local key = master_key(words)
     for i = 1, n do files.write(key_file(i), key .. "\n") end
     start()
     c:must(1, "add-event", "1", "A 1-50")

@@ -1,10 +1,12 @@
 -- Labels: slow
 --- Replacing the recovery key: afterward, the new key alone brings back the orders and the secrets.
+local cluster = require "spec.support.cluster"
 local code_of = require "spec.support.one_time_code"
 local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local shared = require "spec.functional.backups.recovery_key_setup"
+local stores = require "spec.support.store"
 
 local FROM_FILE = shared.FROM_FILE
 local key_file, run, master_key, configure = shared.key_file, shared.run, shared.master_key, shared.configure
@@ -107,6 +109,10 @@ describe("a new recovery key", function()
             select(2, run(2, "replace-recovery-key", "--recovery-key", c.dir .. "/words")))
         c:must(2, "book", "1", "cy", "A3")
         c:must(2, "backup-offsite")
+        -- The old key still opens the files of the node that has left, which lack the last sale.
+        local _, _, refusal = process.run({ cluster.usher, "init", "--restore", store.url, "--dry-run",
+            "--recovery-key", c.dir .. "/first-words" }, { env = stores.ENV })
+        assert.matches("BADARG .*another recovery key", refusal)
         assert.matches("orders_live +3", select(2, rebuild(new)))
     end)
 
