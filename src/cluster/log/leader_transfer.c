@@ -62,6 +62,11 @@ uint64_t transfer_choose_fitter(const struct cluster *c)
     return best != NULL && unfitness(c, best) < unfitness(c, NULL) ? best->node_id : 0;
 }
 
+bool transfer_would_return(const struct cluster *c, const struct cluster_peer *p)
+{
+    return unfitness(c, p) > unfitness(c, NULL);
+}
+
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)
 {
     if (log_allowed(&c->log_state->clock_log, now_ms(c), CLOCK_LOG_MS)) {

@@ -265,6 +265,12 @@ static void respond_to_transfer(struct cluster *c, const char *address,
                     address);
         return;
     }
+    if (target_peer != NULL && transfer_would_return(c, target_peer)) {
+        change_fail(st, ERR_CONFLICT, "see `doctor`, or specify another voter",
+                    "%s has %s and would transfer leadership back; nothing was changed", address,
+                    clock_is_wrong(c, target_peer) ? "a wrong clock" : "a full or hanging disk");
+        return;
+    }
     if (voters_count(c) == 1) {
         change_fail(st, ERR_CONFLICT, "add another node first: add-node ADDR",
                     "there is no other voter to lead");

@@ -35,6 +35,13 @@ static void test_transfer_needs_a_willing_voter(void **state)
     (void)state;
     struct world *w = start_members(601, 3, 3);
     struct node *leader = world_leader(w), *target = follower(w);
+    const uint64_t term = node_status(leader).term;
+    sim_set_wall_offset(target->env, 3600 * 1000);
+    sim_run(w->sim, 3000);
+    assert_fails(change_attempt_new(leader, CHANGE_TRANSFER, target->address, ""), ERR_CONFLICT,
+                 "has a wrong clock");
+    assert_int_equal(node_status(leader).term, term);
+    sim_set_wall_offset(target->env, 0);
     cluster_drain(target->c, true);
     sim_run(w->sim, 2000);
     assert_fails(change_attempt_new(leader, CHANGE_TRANSFER, target->address, ""), ERR_CONFLICT,
