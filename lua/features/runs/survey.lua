@@ -11,6 +11,7 @@ local M = {}
 ---@field interrupted table[] Those that are `unfinished` have not answered the given roll call.
 ---@field going table[]
 ---@field paid? table The last finished run that has moved money, preferably with the same arguments.
+---@field has_paid_same? boolean Whether that run had the same arguments.
 
 ---@param tx Tx
 ---@return integer
@@ -21,13 +22,19 @@ function M.roll_call(tx) return tx:get(stored.roll_call.key) or 0 end
 ---@return RunSurvey
 function M.of(tx, details)
     local survey = { roll_call = M.roll_call(tx), interrupted = json.list(), going = json.list() }
-    local runs, is_listed = records.open_runs(tx, details.names or {}), {}
+    local runs, is_listed, is_same = records.open_runs(tx, details.names or {}), {}, {}
     for _, hashes in ipairs { details.work or {}, details.names or {} } do
-        for _, hash in ipairs(hashes) do runs[#runs + 1] = records.last_of(tx, hash) end
+        for _, hash in ipairs(hashes) do
+            local run = records.last_of(tx, hash)
+            runs[#runs + 1] = run
+            if run and hashes == details.work then is_same[run.id] = true end
+        end
     end
     for _, run in ipairs(runs) do
         if run.outcome == "finished" then
-            if run.head.money > 0 then survey.paid = survey.paid or records.shown(run) end
+            if run.head.money > 0 and not survey.paid then
+                survey.paid, survey.has_paid_same = records.shown(run), is_same[run.id]
+            end
         elseif not is_listed[run.id] and records.has_work_done(tx, run) then
             local is_going = run.outcome == "unfinished" and (run.answered or 0) >= (details.roll_call or math.huge)
             is_listed[run.id] = true

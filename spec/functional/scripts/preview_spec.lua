@@ -111,6 +111,23 @@ describe("a script for 0.8", function()
             asked(command))
     end)
 
+    it("asks in spite of a limit before it moves the same money again", function()
+        local function unasked(...)
+            t = terminal.start(words("--max-money=300", ...), { dir = uv.cwd() .. "/" .. c.dir, env = env() })
+            t:wait "[ended 0]"
+            t = t:close() and nil
+        end
+        unasked()
+        assert.matches("Run " .. id() .. ", .* has already moved money.*may repeat writes",
+            asked(words "--max-money=300"))
+        answer("n", 1)
+        t = t:close() and nil
+        assert.same(CREDITED, prices())
+        unasked "--again"
+        unasked "other"
+        assert.same({ 700, 700, 700 }, prices())
+    end)
+
     it("stops at what was approved, and needs new bounds for the rest", function()
         save('assert(usher.set { "n", 1 }) ' .. CREDIT)
         asked(words())

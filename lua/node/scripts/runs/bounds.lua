@@ -8,7 +8,7 @@ local ROLL_CALL_MS, POLL_MS = 5000, 100
 --- The frame `approve`.
 ---@class ApprovalRequest
 ---@field notes string[] Sentences about other runs of the script.
----@field may_repeat boolean
+---@field may_repeat? boolean
 
 local function has_silent_run(survey)
     for _, other in ipairs(survey.interrupted) do
@@ -22,7 +22,7 @@ end
 local function survey_of(run)
     local host, details = run.context.host, { work = run.details.work, names = run:names() }
     local survey = run:must(run:record("survey", details, "--dry-run")).survey
-    if run.is_repeatable then survey.interrupted = {} end
+    if run.is_repeatable then survey.interrupted, survey.has_paid_same = {}, nil end
     if host.spec or not has_silent_run(survey) then return survey end
     details.roll_call = run:must(run:record("roll-call", details)).survey.roll_call
     for _ = 1, ROLL_CALL_MS // POLL_MS do
@@ -62,7 +62,7 @@ local function ids_of(runs)
 end
 
 local function ask(run, survey)
-    local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil }
+    local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil or survey.has_paid_same }
     local changed_since_start = changed_orders.watch(run)
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
     if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
@@ -91,6 +91,7 @@ return function(run)
             options.review and "add --yes" or "state a limit with --max-writes, --max-money or script.limit, "
             .. "or add --yes; --dry-run lists the writes")
     end
-    if other or wants_preview then ask(run, survey) end
+    local pays_again = survey.has_paid_same and can_ask and not (options.again or is_private)
+    if other or wants_preview or pays_again then ask(run, survey) end
     details.going, details.set_aside = ids_of(survey.going), options.again and ids_of(survey.interrupted) or nil
 end
