@@ -52,11 +52,13 @@ function M.unpack(id, stored)
     if received == 1 or type(received) == "string" then
         received = { amount = amount, currency = currency, reference = received ~= 1 and received or reference }
     end
-    return { payment = id, provider = provider, status = status, currency = currency, parts = parts, amount = amount,
-        started_at = start, expires_at = start + lasts, closed_at = took and start + took or nil,
-        reference = reference, received = received ~= 0 and received or nil, data = data ~= 0 and data or nil,
-        instalments = rare and rare.instalments, reason = rare and rare.reason, resolved = rare and rare.resolved,
-        turn_at = rare and rare.turn_at, paid_orders = rare and rare.paid_orders }
+    local attempt = { payment = id, provider = provider, status = status, currency = currency, parts = parts,
+        amount = amount, started_at = start, expires_at = start + lasts, closed_at = took and start + took or nil,
+        reference = reference, received = received ~= 0 and received or nil, data = data ~= 0 and data or nil }
+    if not rare then return attempt end -- Room for these would double the table, which a purchase reads often.
+    attempt.instalments, attempt.reason, attempt.resolved = rare.instalments, rare.reason, rare.resolved
+    attempt.turn_at, attempt.paid_orders = rare.turn_at, rare.paid_orders
+    return attempt
 end
 
 return M
