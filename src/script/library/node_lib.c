@@ -47,7 +47,7 @@ static int node_status(lua_State *L)
     const struct scripts *scripts = script_vm(L)->scripts;
     struct cluster_status s;
     cluster_status(script_cluster(L), &s);
-    lua_newtable(L);
+    lua_createtable(L, 0, 32); /* Timers call this often, and growing the table costs the most. */
     script_set_string(L, "address", s.address);
     script_set_string(L, "leader", s.leader);
     script_set_string(L, "role", cluster_role_name(s.role));

@@ -84,8 +84,9 @@ end
 --- Looks if that is due. The check `offsite` reports a store that fails.
 ---@param node table
 function M.tick(node)
-    local state, uptime_ms = uploader.state(node), node.status().uptime_ms
-    if not (state and state.copied_ms) or uptime_ms < due_ms then return end
+    local state = uploader.state(node)
+    local uptime_ms = state and state.copied_ms and node.status().uptime_ms
+    if not uptime_ms or uptime_ms < due_ms then return end
     due_ms = uptime_ms + PAUSE_MS
     pcall(M.look, node)
     if due_ms > 0 then looks = looks + 1 end

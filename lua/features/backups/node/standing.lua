@@ -142,9 +142,10 @@ end
 
 --- Sets the gate.
 ---@param node table
-function M.set_gate(node)
+---@param status? table The node's status, if the caller has just read it.
+function M.set_gate(node, status)
     local gate = is_starting and judgement.standing == "live" and gate_of_start(node) or GATES[judgement.standing]
-    local status = node.status()
+    status = status or node.status()
     pass_on(node, gate, node.config().trial, status.role == "leader" and status.uptime_ms < held_until_ms)
 end
 
@@ -172,7 +173,7 @@ function M.tick(node)
     M.record(node)
     local status = node.status()
     if M.is_waiting() and status.uptime_ms > doubt_ends_ms then M.forget_signs() end
-    M.set_gate(node)
+    M.set_gate(node, status)
     if not status.ready then return end
     local needs_no_verdict = not (record.was_live or node.offsite() or select(2, node.gate())
         or select(2, node.settings()) or select(3, node.jobs())) -- A restored node may yet get its store.
