@@ -206,8 +206,12 @@ void drill_put_back(struct sim_world *w, struct members *m, bool members_change)
     if (leader == NULL || m->running_change) {
         return;
     }
-    /* Two nodes can be the majority of a membership that they both remember. */
+    /* Two nodes can be the majority of a membership that they both remember, also if one of them
+     * has since been removed. */
     unsigned left = members_change ? 1 : (voters_count(leader->cluster) - 1) / 2;
+    if (members_change) {
+        members_wipe_outsiders(w);
+    }
     for (unsigned i = 0; i < w->count && left > 0; i++) {
         struct sim_node *n = &w->nodes[i];
         if (sim_has_image(w->sim, n->address) && world_is_member(w, n)) {

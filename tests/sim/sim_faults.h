@@ -21,8 +21,9 @@ struct members {
 /* Polls the running membership change. If there is none and `begin` is true, it may start a random
  * one. Call this between simulation steps. */
 void members_step(struct members *m, bool begin);
-/* Erases the disks of all non-members and starts adding one of them. Returns false if that is not
- * possible now. */
+/* Kills the nodes that the leader does not list as members, and erases their disks. */
+void members_wipe_outsiders(struct sim_world *w);
+/* Does that, and starts adding one of them. Returns false if that is not possible now. */
 bool members_request_add(struct members *m);
 /* Starts removing a member other than the leader. Returns false if that is not possible now. */
 bool members_request_remove(struct members *m);
@@ -112,7 +113,8 @@ void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients);
  *
  * Such a node has forgotten its votes and acknowledgements, so Raft promises nothing if it decides
  * an election or is the only other holder of an entry. The drill therefore starts when all nodes
- * have all entries, and no other fault follows until they have them again. */
+ * have all entries and no removed node has its data, and no other fault follows until they have
+ * them again. */
 void drill_put_back(struct sim_world *w, struct members *m, bool members_change);
 
 #endif

@@ -170,6 +170,21 @@ static bool is_unknown_to_all(struct sim_world *w, const struct sim_node *n)
     return true;
 }
 
+void members_wipe_outsiders(struct sim_world *w)
+{
+    /* wipe() runs the simulation, which may change the leader, so find them all first. */
+    uint32_t outsiders = 0;
+    for (unsigned i = 0; i < w->count; i++) {
+        outsiders |= (uint32_t)!world_is_member(w, &w->nodes[i]) << i;
+    }
+    for (unsigned i = 0; i < w->count; i++) {
+        if (outsiders >> i & 1) {
+            w->nodes[i].in_member_change = true;
+            wipe(&w->nodes[i]);
+        }
+    }
+}
+
 bool members_request_add(struct members *m)
 {
     const struct sim_node *l = world_leader(m->w);
@@ -179,17 +194,7 @@ bool members_request_add(struct members *m)
     }
     cluster_status(l->cluster, &s);
     struct sim_node *out = random_of(m->w, &s, false);
-    /* wipe() runs the simulation, which invalidates s.members, so read them all first. */
-    uint32_t outsiders = 0;
-    for (unsigned i = 0; i < m->w->count; i++) {
-        outsiders |= (uint32_t)!is_member(&s, m->w->nodes[i].address) << i;
-    }
-    for (unsigned i = 0; i < m->w->count; i++) {
-        if (outsiders >> i & 1) {
-            m->w->nodes[i].in_member_change = true;
-            wipe(&m->w->nodes[i]); /* A removed node may still list another one as a member. */
-        }
-    }
+    members_wipe_outsiders(m->w); /* A removed node may still list another one as a member. */
     if (out != NULL) {
         start_change(m, CHANGE_ADD, out->address, "");
         world_start(out);
