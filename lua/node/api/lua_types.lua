@@ -16,7 +16,7 @@ local ARGUMENT_TYPES = { bool = "boolean", json = "any", int = "integer", money 
 local HEADER = [[
 ---@meta
 
---- The built-in commands. A script declares the version that it is written for with `usher "0.7"`.
+--- The built-in commands. A script declares the version that it is written for with `usher "0.8"`.
 ---@class usher.Functions
 ---@overload fun(version: "0.4"|"0.5"|"0.6"|"0.7"|"0.8")
 usher = {}
