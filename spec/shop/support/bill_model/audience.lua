@@ -313,7 +313,8 @@ for id, works in pairs(WORKS) do
         for _, one in ipairs(world.orders) do
             local is_paid = one.status == "booked" and books.balance(one) == 0 and money.owed(one) == 0
             local payment = one.payments[#one.payments]
-            if is_paid and has_item(one, id) and payment.method == "card" and payment.left > 0 then order = one end
+            local is_granted = has_item(one, id) and (one.customer or id ~= "membership") -- An erasure ends that.
+            if is_paid and is_granted and payment.method == "card" and payment.left > 0 then order = one end
         end
         if not order then return false end
         local amount = rng:pick { 1, order.payments[#order.payments].left }

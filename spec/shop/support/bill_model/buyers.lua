@@ -163,7 +163,7 @@ M["set seats"] = { weight = 2, on = "held", run = function(world, rng, order)
 end }
 
 M.give = { weight = 1, on = "booked", run = function(world, _, order)
-    order.customer = "c" .. world.step.number
+    order.customer, order.given_at = "c" .. world.step.number, world.step.number
     run(world, ("give %s %s"):format(order.id, order.customer))
 end }
 

@@ -136,8 +136,13 @@ M["restore event"] = { weight = 9, run = function(world, rng)
     table.sort(event.losses, function(a, b) return a.order.id < b.order.id end) -- The gift card may not cover all.
     for _, loss in ipairs(event.losses) do
         local order, later = loss.order, loss.order.loss
-        if loss.is_whole or books.is_live(order) then
+        if (order.given_at or 0) > loss.at and not loss.is_undone then -- They must not go to the new holder.
+            failed = failed + 1
+        elseif loss.is_whole or books.is_live(order) then
             if not loss.is_undone then restore(world, loss) end
+        elseif order.status == "cancelled" and not order.tickets[1] and loss.tickets[1] and loss.status == "booked"
+            and not later then -- It has given up only items, which stay cancelled.
+            restore(world, loss)
         elseif later and later.event.status == "called off" then -- That date took the last tickets, and keeps them.
             restore(world, later)
             restore(world, loss)

@@ -120,7 +120,7 @@ M["change type"] = { weight = 3, on = "booked", run = function(world, rng, order
     local ticket, price = seats.one_of(rng, order), books.price(order)
     if ticket.seat == "FLOOR" then return false end
     if order.adjustment > 0 and terms.total(order.tickets) == 0 then return false end -- As for a move.
-    if is_in_doubt(world, ticket) then return false end
+    if is_in_doubt(world, ticket) or order.is_subscription then return false end -- The latter as for a move.
     ticket.is_corrected = true
     local _, before = pricing.quote(world, order.tickets, order.voucher)
     local shares = {}
