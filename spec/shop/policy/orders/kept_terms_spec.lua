@@ -116,6 +116,15 @@ describe("a voucher", function()
         costs("change-type $o A1", price // 2)
         costs(("change-type %s A2"):format(part), price // 2)
     end)
+
+    it("keeps its unused part through a free move", function()
+        h:play "set-code FIFTY voucher --amount 5000 --currency EUR"
+        h:play "o = sell show-1 ann A1 A2 --code FIFTY --method cash"
+        local price = h:grants "order $o".price
+        h:grants("change-type $o A1=child A2=child" .. WHY)
+        h:grants("move-free $o A2 A3" .. WHY)
+        costs("change-type $o A1 A3", price)
+    end)
 end)
 
 describe("a change of type", function()

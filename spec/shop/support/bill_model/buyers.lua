@@ -136,7 +136,7 @@ M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     if not staying[1] or order.items[1] and order.tickets[1].named then return false end
     local first, second = table.unpack(run(world, ("split %s %s"):format(order.id, seats.words(leaving))).orders)
     local other = books.open(world, second.order, order.status, order.customer)
-    other.voucher, other.is_elsewhere = order.voucher, order.is_elsewhere
+    other.voucher, other.is_elsewhere, other.is_subscription = order.voucher, order.is_elsewhere, order.is_subscription
     other.was_sold_with_card, other.membership = order.was_sold_with_card, order.membership
     other.percent, other.former = order.percent, order.former and terms.copy(order.former)
     local price = books.price(order)

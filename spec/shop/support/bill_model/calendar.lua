@@ -22,7 +22,7 @@ local function withdraw(world, order, event, refunds_fees)
     if not (leaving[1] or lost_items[1]) then return nil end
     local is_whole = not (staying[1] or items[1])
     local loss = { order = order, tickets = leaving, items = lost_items, is_whole = is_whole,
-        kept = { table.unpack(order.kept) }, status = order.status,
+        kept = { table.unpack(order.kept) }, status = order.status, balance = books.balance(order),
         price = books.ticket_price(order), event = event, at = world.step.number }
     for _, payment in ipairs(order.payments) do
         loss.has_card = loss.has_card or payment.method == "gift-card" and payment.left > 0
@@ -119,7 +119,8 @@ local function restore(world, loss)
     money.pay_again(world, order, loss.refunds, books.balance(order))
     revive_gifts(order, loss)
     money.withdraw_refunds(order, books.balance(order), loss.at + 1, math.huge)
-    books.settle_difference(world, order, loss.has_card and books.price(order) or 0)
+    local new_debt = order.is_elsewhere and books.price(order) or math.max(books.balance(order) - loss.balance, 0)
+    books.settle_difference(world, order, books.price(order) - (loss.has_card and 0 or new_debt))
     if (order.returned_at or 0) > loss.at and order.status == "held" and books.balance(order) == 0 then
         order.status = "booked"
     end
@@ -142,6 +143,7 @@ M["restore event"] = { weight = 9, run = function(world, rng)
             if not loss.is_undone then restore(world, loss) end
         elseif order.status == "cancelled" and not order.tickets[1] and loss.tickets[1] and loss.status == "booked"
             and not later then -- It has given up only items, which stay cancelled.
+            order.items = {}
             restore(world, loss)
         elseif later and later.event.status == "called off" then -- That date took the last tickets, and keeps them.
             restore(world, later)

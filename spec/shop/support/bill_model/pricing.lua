@@ -261,11 +261,12 @@ end
 
 --- Staff move the ticket `old` to the place of `new` for free, which gives the order the tickets `wanted`.
 function M.move_free(order, wanted, old, new)
-    local others = seats.divide(order, function(one) return one == old end)
+    local others, unused = seats.divide(order, function(one) return one == old end), terms.unused_of(order.tickets)
     terms.detach(others)
     terms.detach { new }
     for charge in pairs(new.shares) do charge.group = charge.group == "order" and charge.group or new.event end
     terms.rejoin(others, { new })
+    terms.add_unused(wanted, unused)
     order.tickets = wanted
 end
 

@@ -32,6 +32,7 @@ local function offer(world, order)
     for _, charge in ipairs(terms.charges_of(order.tickets)) do
         ticket.shares[charge] = terms.total_of(order.tickets, charge)
     end
+    local unused = order.tickets[2] and {} or terms.unused_of(order.tickets)
     run(world, ("offer-tickets %s %s"):format(order.id, seats.words { ticket }))
     if order.tickets[2] then pricing.shrink(world, order, { order.tickets[2] }) else order.status = "cancelled" end
     for _, left in ipairs(order.status == "booked" and terms.charges_of(order.tickets) or {}) do
@@ -40,6 +41,7 @@ local function offer(world, order)
         end
     end
     terms.detach { ticket }
+    terms.add_unused({ ticket }, unused)
     books.keep(world, order, before, books.price(order) + money.paid(order))
     checks.touched(world)
     return ticket

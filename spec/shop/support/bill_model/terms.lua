@@ -131,6 +131,10 @@ end
 --- Adds to new shares what a correction keeps of the old ones' rounding, as long as that is all it is.
 local function add_rounding(charge, payers, shares, cost, rounding)
     local extras = {}
+    for ticket, own in pairs(rounding) do
+        local has_left = ticket.shares[charge] and charge.not_if_free and is_free(ticket)
+        if has_left and (own[charge.text] or 0) ~= 0 then return end
+    end
     for i, ticket in ipairs(payers) do
         extras[i] = rounding[ticket][charge.text] or 0
         if math.abs(extras[i]) > ((shares[i] == 0 or shares[i] <= -cost[ticket]) and 0 or 1) then return end
@@ -212,6 +216,23 @@ function M.detach(tickets)
             ticket.shares[own], ticket.shares[charge] = ticket.shares[charge], nil
         end
         if own.amount and not own.each then own.amount = total end
+    end
+end
+
+--- Returns what no ticket carries of each discount per order, by the charge's serial number.
+function M.unused_of(tickets)
+    local unused = {}
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        local is_discount = M.is_per_order(charge) and charge.amount < 0
+        unused[charge.serial] = is_discount and charge.amount - M.total_of(tickets, charge) or nil
+    end
+    return unused
+end
+
+--- Gives the tickets' discounts those parts back, after `detach` has dropped them.
+function M.add_unused(tickets, unused)
+    for _, charge in ipairs(M.charges_of(tickets)) do
+        charge.amount, unused[charge.serial] = charge.amount and charge.amount + (unused[charge.serial] or 0), nil
     end
 end
 

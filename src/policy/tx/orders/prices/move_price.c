@@ -416,6 +416,37 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
     terms_divide_places(L, t, m->after);
 }
 
+/* Returns what the tickets are too cheap for of all discounts per order that have the text of `c`,
+ * as an amount that is not positive. `*first` gets the first of them, if there is one. */
+static __attribute__((noinline)) int64_t unused_discount(struct terms *t, const struct charge *c,
+                                                         struct charge **first)
+{
+    int64_t amounts[ORDER_CHARGES_MAX], unused = 0;
+    (void)terms_total(t, amounts);
+    for (uint32_t i = t->charges.count; i-- > 0;) {
+        struct charge *own = &t->charges.list[i];
+        if (charge_is_per_order(own) && own->price < 0 &&
+            span_eq(charge_text(own), charge_text(c))) {
+            unused += own->price - amounts[i];
+            *first = own;
+        }
+    }
+    return unused;
+}
+
+/* Saved terms bring only their own part of what a discount has left, and the order keeps all. */
+static void keep_unused_discounts(struct terms *old, struct terms *t)
+{
+    for (const struct charge *c = old->charges.list; c < old->charges.list + old->charges.count;
+         c++) {
+        struct charge *had = NULL, *has = NULL;
+        int64_t lost = unused_discount(old, c, &had) - unused_discount(t, c, &has);
+        if (has != NULL && lost < 0) {
+            has->price += lost;
+        }
+    }
+}
+
 void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms *t)
 {
     struct terms old;
@@ -430,5 +461,6 @@ void move_with_terms(lua_State *L, const struct move *m, int saved, struct terms
         }
     }
     (void)terms_restore(L, saved, t, pairs.stays);
+    keep_unused_discounts(&old, t);
     terms_divide_places(L, t, m->after);
 }
