@@ -76,6 +76,7 @@ struct plan plan_of(uint64_t seed)
         p.steps = 40;
     }
     p.steps *= p.members ? 2 : 1;
+    p.late_founder_ms = seed % 10 == 7 ? 10000 : 0;
     p.quiet_ms = seed % 50 == 49 ? 3600000 : 0;
     return p;
 }
@@ -404,6 +405,9 @@ void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p)
         sim_set_disk_latency(w->sim, w->nodes[i].address, sim_rand(w->sim, p->disk_us + 1));
     }
     for (unsigned i = 0; i < w->founders; i++) {
+        if (i > 0 && i + 1 == w->founders && p->late_founder_ms > 0) {
+            sim_run(w->sim, p->late_founder_ms);
+        }
         faults_start(f, &w->nodes[i]);
     }
 }

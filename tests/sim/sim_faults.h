@@ -45,9 +45,10 @@ struct plan {
     bool one_wrong_clock; /* Only one node's clock is ever off by an hour. */
     bool chores;          /* Nodes are stopped cleanly and drained. */
     bool batches, images, slow_disks;
-    unsigned disk_us;     /* Each disk draws its own latency, up to this. */
-    unsigned aim_percent; /* The share of configurations at which a fault is aimed. */
-    uint64_t quiet_ms;    /* Length of the nearly idle period at the end of the run. */
+    unsigned disk_us;         /* Each disk draws its own latency, up to this. */
+    unsigned aim_percent;     /* The share of configurations at which a fault is aimed. */
+    uint64_t late_founder_ms; /* How long after the others the last founder starts. */
+    uint64_t quiet_ms;        /* Length of the nearly idle period at the end of the run. */
 };
 struct plan plan_of(uint64_t seed);
 
