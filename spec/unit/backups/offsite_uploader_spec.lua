@@ -12,6 +12,7 @@ describe("the off-site uploader", function()
         status = function() return { address = "a", cluster = "ab" } end,
         jobs = function() end,
         config = function() return { archive = { keep_ms = 5000 } } end,
+        config_text = function() return "" end,
         archive = function() return { index = 9, lag_ms = 0 } end,
         read_archive = function(name, offset, count)
             if not name then return ("%s %d\n"):format(archive, size) end

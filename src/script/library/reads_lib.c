@@ -7,11 +7,23 @@
 #include "script/queries/queries.h"
 #include "script/tasks/task.h"
 
+static struct span config_json(const struct scripts *s)
+{
+    return s->live != NULL ? buf_span(&s->live->config.json) : span_of(s->config_json);
+}
+
 /* Implements node.config(), which returns this node's configuration as a table. */
 static int node_config(lua_State *L)
 {
-    struct scripts *s = script_vm(L)->scripts;
-    lua_json_decode(L, s->live != NULL ? buf_span(&s->live->config.json) : span_of(s->config_json));
+    lua_json_decode(L, config_json(script_vm(L)->scripts));
+    return 1;
+}
+
+/* Implements node.config_text(), which returns the same as JSON. */
+static int node_config_text(lua_State *L)
+{
+    struct span json = config_json(script_vm(L)->scripts);
+    lua_pushlstring(L, json.data, json.len);
     return 1;
 }
 
@@ -86,6 +98,7 @@ void script_push_node_reads(lua_State *L)
         { "keys_mentioning", node_keys_mentioning },
         { "totals", node_totals },
         { "config", node_config },
+        { "config_text", node_config_text },
         { "commands", node_commands },
         { "command", node_command },
         { "may", node_may },

@@ -38,13 +38,22 @@ function M.is_waiting() return judgement.standing == "waiting" or judgement.stan
 ---@return boolean
 function M.is_copy() return copy_since ~= nil end
 
+local profile_text, profile_is_trial
+
+--- A timer asks this, so the profile is decoded only when it has changed.
+local function is_trial(node)
+    local text = node.config_text()
+    if text ~= profile_text then profile_text, profile_is_trial = text, node.config().trial end
+    return profile_is_trial
+end
+
 --- Returns why this node must not act for the cluster, and what to do, or nil.
 ---@param node table
 ---@return { code: string, message: string, hint: string }?
 function M.problem(node)
     local cause = judgement.cause
     local running = cause and cause.runs ~= false and cause.sign.address
-    if copy_since or node.config().trial then
+    if copy_since or is_trial(node) then
         return { code = "CONFLICT", hint = "if the original is gone for good, run `usher promote`",
             message = ("this node is a copy%s, so it reaches no mail relay, payment provider, webhook or off-site "
                 .. "backup"):format(running and " of the cluster that runs at " .. running or "") }
@@ -96,10 +105,11 @@ end
 
 --- Returns the record, with the newest change.
 ---@param node table
+---@param status? table The node's status, if the caller has just read it.
 ---@return StandingRecord record, integer machine, integer boot
-function M.record(node)
+function M.record(node, status)
     if not has_begun then begin(node) end
-    local applied = node.status().applied
+    local applied = (status or node.status()).applied
     record.changed = math.max(record.changed, node.last_change(math.max(scanned, record.changed)))
     scanned = applied
     return record, machine, boot
@@ -128,10 +138,11 @@ local function gate_of_start(node)
     return is_starting and "waiting" or "open"
 end
 
-local function pass_on(node, gate, is_trial, waits_for_writes)
+local function pass_on(node, gate, waits_for_writes)
     local name = judgement.standing
     local is_undecided = is_starting and name == "live"
-    local flags = { is_copy = copy_since ~= nil or is_trial, copy_since = not is_provisional and copy_since or nil,
+    local flags = { is_copy = copy_since ~= nil or is_trial(node),
+        copy_since = not is_provisional and copy_since or nil,
         pauses_archive = (is_undecided or name == "waiting") and not (has_begun and record.was_live),
         waits = is_undecided or name == "waiting" or waits_for_writes, is_unsure = name == "unsure",
         is_contested = name == "contested", is_replaced = name == "replaced" }
@@ -146,7 +157,7 @@ end
 function M.set_gate(node, status)
     local gate = is_starting and judgement.standing == "live" and gate_of_start(node) or GATES[judgement.standing]
     status = status or node.status()
-    pass_on(node, gate, node.config().trial, status.role == "leader" and status.uptime_ms < held_until_ms)
+    pass_on(node, gate, status.role == "leader" and status.uptime_ms < held_until_ms)
 end
 
 --- Makes the writes of other tasks and of clients wait. A leader is not ready meanwhile.
@@ -170,8 +181,8 @@ function M.forget_signs() judgement = { standing = stored_standing(), rivals = {
 --- Keeps the gate and the files up to date. It has a timer of its own, because a store may hang.
 ---@param node table
 function M.tick(node)
-    M.record(node)
     local status = node.status()
+    M.record(node, status)
     if M.is_waiting() and status.uptime_ms > doubt_ends_ms then M.forget_signs() end
     M.set_gate(node, status)
     if not status.ready then return end
@@ -193,7 +204,7 @@ function M.load(node)
     record = records.from(select(2, pcall(json.decode, node.saved_text(records.FILE))))
     is_starting = profile.archive ~= nil and profile.master_key ~= nil and not profile.trial
     M.forget_signs()
-    pass_on(node, is_starting and M.name() == "live" and "waiting" or GATES[M.name()], profile.trial, false)
+    pass_on(node, is_starting and M.name() == "live" and "waiting" or GATES[M.name()], false)
 end
 
 --- Ends the wait of a start, because the store has responded or failed.
