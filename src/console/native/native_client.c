@@ -1,8 +1,8 @@
 /* Connections to a node, and their credentials. */
 #include <errno.h>
-#include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -64,12 +64,14 @@ static int connect_client(lua_State *L)
     return 1;
 }
 
+/* Every one-shot command needs an ID, and would spend a sixth of its time to start OpenSSL's
+ * generator. */
 static int random_id(lua_State *L)
 {
     unsigned long long bits[2];
     char hex[33];
-    int ok = RAND_bytes((unsigned char *)bits, sizeof bits);
-    ASSERT(ok == 1);
+    int rc = getentropy(bits, sizeof bits);
+    ASSERT(rc == 0);
     (void)snprintf(hex, sizeof hex, "%016llx%016llx", bits[0], bits[1]);
     lua_pushstring(L, hex);
     return 1;
