@@ -11,6 +11,7 @@ local node_cpu = require "tests.bench.node_cpu"
 local process = require "spec.support.process"
 
 local EVENTS_MIN, PIPELINE = 4, 250
+local READ_ROUNDS = 7 -- The first copy of the state is slower, because it gets its memory from the kernel.
 local orders, credited = math.tointeger(tonumber(arg[1] or 200000)), math.tointeger(tonumber(arg[2] or 5000))
 if not (orders and credited and credited > 0 and credited % 100 == 0 and orders >= EVENTS_MIN * credited) then
     io.stderr:write("usage: ./dev bench scripts [ORDERS [CREDITED [FOLDER]]], with four times as many ORDERS or more\n")
@@ -72,12 +73,17 @@ local function run(name, event, ...)
     assert(status == 0, err)
 end
 
----@return { seconds: number, cpu: number } cost `cpu` is the leader's, in seconds.
-local function measure(name, count, work, ...)
-    local pid = c.nodes[leader].process.pid
-    local began, before = process.now(), node_cpu.process_seconds(pid)
-    work(...)
-    local cost = { seconds = process.now() - began, cpu = node_cpu.process_seconds(pid) - before }
+---@return { seconds: number, cpu: number } cost The medians of the rounds. `cpu` is the leader's, in seconds.
+local function measure(name, count, rounds, work, ...)
+    local pid, seconds, cpu = c.nodes[leader].process.pid, {}, {}
+    for i = 1, rounds do
+        local began, before = process.now(), node_cpu.process_seconds(pid)
+        work(...)
+        seconds[i], cpu[i] = process.now() - began, node_cpu.process_seconds(pid) - before
+    end
+    table.sort(seconds)
+    table.sort(cpu)
+    local cost = { seconds = seconds[(rounds + 1) // 2], cpu = cpu[(rounds + 1) // 2] }
     print(("%-34s %7.2f s %10.1f us each   the leader's CPU %6.2f s"):format(name, cost.seconds,
         cost.seconds / count * 1e6, cost.cpu))
     return cost
@@ -96,14 +102,14 @@ c:must(leader, "deploy-policy", "return policy { price = function() return 2500 
 local ids = sell "e1"
 for i = 2, orders // credited do sell("e" .. i) end
 
-local pipelined = measure("credits, pipelined by a client", credited, credit, ids, PIPELINE)
-local singly = measure("the same, one at a time", credited, credit, ids, 1)
-local batch = measure("credits, by script.batch", credited, run, "batch", "e2")
-local units = measure("credits, by a script with units", credited, run, "units", "e3")
-local start = measure("a dry run of one write", 1, run, "one", nil, "--dry-run")
-local dry_batch = measure("a dry run of the batch", credited, run, "batch", "e4", "--dry-run")
-local dry_units = measure("a dry run of the units", credited, run, "units", "e4", "--dry-run")
-measure("a sum over all orders", orders // credited * credited, run, "sum")
+local pipelined = measure("credits, pipelined by a client", credited, 1, credit, ids, PIPELINE)
+local singly = measure("the same, one at a time", credited, 1, credit, ids, 1)
+local batch = measure("credits, by script.batch", credited, 1, run, "batch", "e2")
+local units = measure("credits, by a script with units", credited, 1, run, "units", "e3")
+local start = measure("a dry run of one write", 1, READ_ROUNDS, run, "one", nil, "--dry-run")
+local dry_batch = measure("a dry run of the batch", credited, READ_ROUNDS, run, "batch", "e4", "--dry-run")
+local dry_units = measure("a dry run of the units", credited, READ_ROUNDS, run, "units", "e4", "--dry-run")
+measure("a sum over all orders", orders // credited * credited, READ_ROUNDS, run, "sum")
 print ""
 print_ratio("script.batch / pipelined", batch, pipelined)
 print_ratio("units / one at a time", units, singly)
