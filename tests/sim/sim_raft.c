@@ -227,6 +227,9 @@ static bool check_membership(struct sim_raft *r, const struct sim_node *n)
                         n->address, newest_index);
     }
     raft_free(used.base);
+    if (newest.len > 0 && newest_index == 1 && c->raft.configuration.n != r->w->founders) {
+        world_violation(r->w, "%s has a first membership that lacks a listed node", n->address);
+    }
     /* Few configurations are ever truncated, so check what a truncation would bring back. */
     if (c->raft.configuration_uncommitted_index != 0 &&
         c->raft.configuration_committed_index < previous_index) {

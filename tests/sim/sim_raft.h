@@ -5,7 +5,7 @@
  * RF1: A term has at most one leader.
  * RF2: Two entries with the same index and term are equal, and follow entries of the same term.
  * RF3: No node truncates a committed entry, and every later leader has it.
- * RF4: A node's membership is the newest one in its log or snapshot.
+ * RF4: A node's membership is the newest one in its log or snapshot. The first has every founder.
  * RF5: A new entry's time is the true time, within the tolerance of the clocks. Holds expire by it.
  *
  * RF5 cannot hold once a node with a wrong clock leads without having heard two right ones, or once
