@@ -13,6 +13,7 @@
 #define GROW_MS_MAX      120000
 /* Longer than a clock's sample stays fresh. */
 #define TWO_CLOCKS_MS    15000
+#define GIVE_WAY_MS      5000
 
 static void on_nothing(void *arg, int status) { (void)arg, (void)status; }
 
@@ -104,6 +105,20 @@ void drill_handovers(struct sim_world *w)
 
 /* ---- A wrong clock --------------------------------------------------------------------------- */
 
+/* The stopped node's clock is no longer heard, so the other nodes must remember which is wrong. */
+static void offer_lead(struct sim_world *w, const struct sim_node *wrong)
+{
+    const struct sim_node *leader = world_leader(w);
+    if (leader == NULL || leader == wrong) {
+        return;
+    }
+    cluster_transfer(leader->cluster, wrong->address, on_nothing, NULL);
+    sim_run(w->sim, GIVE_WAY_MS);
+    if (world_leader(w) == wrong) {
+        world_violation(w, "%s goes on leading with a wrong clock", wrong->address);
+    }
+}
+
 void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients)
 {
     struct sim_node *leader = settled_leader(w, 3), *wrong = NULL;
@@ -149,6 +164,9 @@ void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients)
     if (terms > allowed[chore] || (w->election_ms == 0 && world_leader(w) == wrong)) {
         world_violation(w, "with a wrong clock at %s, a chore has caused %" PRIu64 " elections",
                         wrong->address, terms);
+    }
+    if (w->election_ms == 0 && chore < 2) {
+        offer_lead(w, wrong);
     }
 }
 
