@@ -112,7 +112,9 @@ bool minority_misbehaves(struct faults *f, struct sim_clients *clients, uint64_t
         struct sim_node *leader = world_leader(w);
         if (leader != NULL && !is_healthy(&m, leader)) {
             cluster_transfer(leader->cluster, random_healthy(&m)->address, on_nothing, NULL);
-        } else if (leader != NULL && leader->cluster->raft.current_term != term) {
+        } else if (leader != NULL && leader->cluster->raft.current_term != term &&
+                   clients_served_since(clients, start_ms)) {
+            /* A leader that has not served yet may have lost its majority before the repair. */
             depositions += term != 0;
             term = leader->cluster->raft.current_term;
         }
