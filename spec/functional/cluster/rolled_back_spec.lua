@@ -382,6 +382,14 @@ describe("a minority that is put back from an image", function()
         v:upload()
         local backup = c.dir .. "/copy.usher"
         assert_advice_has_sale(function()
+            -- Node 2 is quarantined if it had stored that the sale is committed. Otherwise it follows the leader.
+            local commit = c:must(1, "status").commit
+            local role = process.wait_for("node 2 takes a side", 30, function()
+                local status = c:json(2, "status")
+                return status and (status.role == "quarantined" or status.ready and status.applied >= commit)
+                    and status.role
+            end)
+            if role == "quarantined" then c:kill(2) end
             c:catch_up()
             assert.equal(0, (c:run("backup", backup)))
         end)
