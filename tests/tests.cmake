@@ -115,6 +115,7 @@ target_link_options(loop_disk PRIVATE -fno-sanitize=all)
 file(GLOB_RECURSE specs CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
      ${PROJECT_SOURCE_DIR}/spec/*_spec.lua ${PROJECT_SOURCE_DIR}/lua/*_spec.lua)
 list(FILTER specs EXCLUDE REGEX "/templates/")
+string(REGEX MATCH address has_asan "${USHER_SANITIZE}")
 foreach(spec ${specs})
   string(REPLACE "_spec.lua" "" name ${spec})
   add_test(NAME ${name} COMMAND lua_interpreter tests/run_specs.lua -o TAP ${spec}
@@ -129,7 +130,7 @@ foreach(spec ${specs})
   endif()
   stage_of(stage ${labels})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1500 ENVIRONMENT
-                       "USHER=$<TARGET_FILE:usher>;USHER_CORE=$<TARGET_FILE:usher-core>")
+                       "USHER=$<TARGET_FILE:usher>;USHER_CORE=$<TARGET_FILE:usher-core>;USHER_ASAN=${has_asan}")
   # A core spec is a second test, core/NAME, on usher-core. CI runs one of the two, or both if that costs next to nothing.
   if(name MATCHES "^(spec/(unit|policy|functional)|lua/policy)/" AND NOT USHER_SANITIZE)
     add_test(NAME core/${name} COMMAND lua_interpreter tests/run_specs.lua -o TAP ${spec}

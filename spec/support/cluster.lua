@@ -5,7 +5,7 @@ local socket = require "socket"
 local uv = require "luv"
 local json = require "cjson"
 
-local M = { usher = os.getenv("USHER") or "./usher" }
+local M = { usher = os.getenv("USHER") or "./usher", is_sanitized = (os.getenv("USHER_ASAN") or "") ~= "" }
 
 local Cluster = {}
 Cluster.__index = Cluster

@@ -5,7 +5,7 @@ local json = require "cjson"
 local process = require "spec.support.process"
 
 -- The sanitizer keeps freed memory, and would bring the largest chart near the limit on a request's CPU time.
-local IS_SANITIZED = cluster.usher:find("asan", 1, true)
+local IS_SANITIZED = cluster.is_sanitized
 
 --- Returns the JSON of a plan with `count` rows of 1,000 seats.
 local function plan(count)

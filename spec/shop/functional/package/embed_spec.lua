@@ -203,7 +203,7 @@ describe("a node inside another program", function()
         local prefix = uv.fs_realpath(dir) .. "/prefix"
         local status, out, err = process.run({ "cmake", "--install", build, "--prefix", prefix }, { seconds = 300 })
         assert.are.equal(0, status, out .. err)
-        local flags = build:find("asan", 1, true) and "-fsanitize=address,undefined" or ""
+        local flags = cluster.is_sanitized and "-fsanitize=address,undefined" or ""
         status, out, err = process.run({ "/bin/sh", "-c", ([[
             export PKG_CONFIG_PATH="$(dirname "$(find '%s' -name usher.pc)")"
             rm -f "$PKG_CONFIG_PATH"/../libusher.so* # The linker would prefer it to the archives.

@@ -118,10 +118,14 @@ describe("the rehearsal before a deployment", function()
         local HOOK = "return policy { hooks = { booked = function(tx) %s end } }"
         local WRITER = HOOK:format 'local text = ("x"):rep(60000) for _ = 1, 600 do tx:set("list", text) end'
         -- The sanitizers make the writes five times as slow, so the limit on CPU time can come first.
-        local code = cluster.usher:find("asan", 1, true) and "%u+" or "TOOBIG"
-        expect(1, "nothing was deployed, because %d requests? would fail with " .. code, deploy(WRITER))
+        local function assert_too_big(code, message)
+            if cluster.is_sanitized and message:find "ms of CPU time" then return end
+            assert.equal("TOOBIG", code, message)
+        end
+        local refusal = expect(1, "nothing was deployed, because %d requests? would fail with %u", deploy(WRITER))
+        assert_too_big(refusal:match "would fail with (%u+)", refusal)
         local report = c:must(1, "policy", "rehearse", WRITER, "--quick")
-        assert.matches("^" .. code .. "$", report.sample.code)
+        assert_too_big(report.sample.code, report.sample.message)
         assert.is_true(report.sample.failed)
         assert.equal(report.new_failures, report.policy_failed)
         expect(0, "would have rejected", deploy(HOOK:format 'deny { code = "TOOBIG", message = "no" }', "--dry-run"))

@@ -16,7 +16,6 @@ local MAILS_PER_HOUR_MAX, NUMBERS_PER_HOUR_MAX = 1100, 700 -- As docs/reference/
 local HOLDS_MAX, MAIL_REQUESTS_MAX = 40, 100
 local MEMORY_MIB, SANITIZED_MEMORY_MIB = 256, 1024
 local STACKS_MIB = 16 * 8 -- The limit on data also counts the threads' stacks, of which little is used.
-local IS_SANITIZED = cluster.usher:find("asan", 1, true)
 
 local POLICY = [[return policy {
     price = function() return 2500 end,
@@ -77,7 +76,7 @@ describe("a guest who sends whatever the limits allow", function()
                 return { ASAN_OPTIONS = ("hard_rss_limit_mb=%d:%s")
                     :format(SANITIZED_MEMORY_MIB, os.getenv "ASAN_OPTIONS" or "") }
             end }
-        if not IS_SANITIZED then -- The sanitizer maps terabytes, so it enforces a limit of its own.
+        if not cluster.is_sanitized then -- The sanitizer maps terabytes, so it enforces a limit of its own.
             local status, _, err = process.run { "prlimit", "--pid", tostring(c.nodes[1].process.pid),
                 "--data=" .. ((MEMORY_MIB + STACKS_MIB) << 20) }
             assert.equal(0, status, err)
