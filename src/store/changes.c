@@ -373,3 +373,23 @@ void store_events_removed(struct store *s, void (*cb)(void *arg, const struct ev
         }
     }
 }
+
+void store_uncommitted_events(const struct store *s, void (*cb)(void *arg, struct span id),
+                              void *arg)
+{
+    for (unsigned i = 0; i < s->groups_len; i++) {
+        const struct undo_group *g = group_nth(s, i);
+        for (size_t k = 0; k < g->len; k++) {
+            const struct undo *u = &g->records[k];
+            const struct event_object *ev = NULL;
+            if (u->kind == UNDO_EVENT) {
+                ev = u->old.p != NULL ? u->old.p : u->new.p;
+            } else if (u->kind == UNDO_TOUCH || u->kind == UNDO_BODY || u->kind == UNDO_SEAT) {
+                ev = event_at(s, u->number); /* If it is gone, its removal reports it. */
+            }
+            if (ev != NULL) {
+                cb(arg, ev->pub.id);
+            }
+        }
+    }
+}

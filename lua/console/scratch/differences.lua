@@ -26,20 +26,23 @@ local function order_text(order)
     return table.concat(parts, " ")
 end
 
+local function add_event(things, event)
+    if not event then return end
+    local title, counts = "event " .. event.event, event.counts
+    things[title] = ("%s, %d free, %d held, %d booked, %d blocked"):format(event.status, counts.free, counts.held,
+        counts.booked, counts.blocked)
+    for name, value in pairs(type(event.attributes) == "table" and event.attributes or {}) do
+        things[title .. " " .. name] = json.encode(value)
+    end
+end
+
 --- Returns each thing that may have changed as text, by a title such as "order 7H2K".
 ---@param copy ScratchCopy
-local function describe(copy, orders, keys)
+local function describe(copy, orders, keys, events)
     local things = {}
     for _, id in ipairs(orders) do things["order " .. id] = order_text(copy:read("order", id)) end
     for key in pairs(keys) do things["key " .. key] = copy.store:value(key) end
-    for _, event in ipairs(copy:list "events") do
-        local title, counts = "event " .. event.event, event.counts
-        things[title] = ("%s, %d free, %d held, %d booked, %d blocked"):format(event.status, counts.free, counts.held,
-            counts.booked, counts.blocked)
-        for name, value in pairs(type(event.attributes) == "table" and event.attributes or {}) do
-            things[title .. " " .. name] = json.encode(value)
-        end
-    end
+    for id in pairs(events) do add_event(things, copy:read("event", "--", id)) end
     for _, job in ipairs(copy:list "jobs") do
         if job.queue then things["jobs " .. job.queue] = job.waiting .. " waiting" end
     end
@@ -63,8 +66,9 @@ return function(copy)
     end
     if not steps[1] then return "nothing has changed\n" end
     for i, order in ipairs(copy:list("orders", "--since", tostring(copy.start))) do orders[i] = order.order end
-    local new = describe(copy, orders, keys)
-    local old = copy:at_start(function() return describe(copy, orders, keys) end)
+    local events = copy.store:changed_events()
+    local new = describe(copy, orders, keys, events)
+    local old = copy:at_start(function() return describe(copy, orders, keys, events) end)
     for _, title in ipairs(diff.names(old, new)) do
         if old[title] ~= new[title] or title:find "^order" then
             changed[#changed + 1] = ("%s: %s"):format(title, not old[title] and "new, " .. shortened(new[title])

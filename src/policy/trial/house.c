@@ -23,6 +23,7 @@
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
+#include "store/changes.h"
 
 #define VM_NAME    "usher.house.vm"
 #define STORE_NAME "usher.house.store"
@@ -342,6 +343,21 @@ static int store_undo(lua_State *L)
     return 0;
 }
 
+static void add_to_set(void *L, struct span id)
+{
+    house_push_span(L, id);
+    lua_pushboolean(L, true);
+    lua_rawset(L, -3);
+}
+
+static int store_changed_events(lua_State *L)
+{
+    const struct store *s = check_store(L)->copy.store;
+    lua_newtable(L);
+    store_uncommitted_events(s, add_to_set, L);
+    return 1;
+}
+
 static int store_written(lua_State *L)
 {
     struct box *b = check_store(L);
@@ -516,6 +532,7 @@ static const luaL_Reg store_methods[] = { { "run", store_run },
                                           { "commands", store_commands },
                                           { "mark", store_mark },
                                           { "undo", store_undo },
+                                          { "changed_events", store_changed_events },
                                           { "written", store_written },
                                           { "plugins", store_plugins },
                                           { "expire", store_expire },

@@ -26,6 +26,8 @@
  *   Its second result is whether that command changed anything.
  * - commands(vm) returns the definitions of all transaction commands, each as JSON.
  * - mark() returns a savepoint, and undo(savepoint) undoes everything that has happened since.
+ * - changed_events() returns the set of the IDs of the events that have changed since the first
+ *   savepoint, or were added or removed.
  * - value(key) returns the JSON text under any key, including an internal one, or nothing.
  * - scan(visitor, prefix...) passes everything to the visitor, as for an export (state_scan.h).
  * - plan(event_id) returns the event's number, rows and areas, or nothing.

@@ -75,6 +75,24 @@ describe("a scratch copy", function()
         has(second, "undone: pass 11m", '"A1":"held"', "nothing has changed")
     end)
 
+    it("lists the events that were added, changed or removed", function()
+        for _, id in ipairs { "gone", "renamed" } do must("add-event", id, "A 1-2") end
+        finally(function()
+            for _, id in ipairs { "gone", "renamed" } do must("remove-event", id) end
+        end)
+        local out = scratch [[
+            add-event new "A 1-3"
+            add-event brief "A 1-3"
+            remove-event brief
+            remove-event gone
+            set-event renamed --attributes '{"title":"Lear"}'
+            block gala A1
+            changes]]
+        has(out, "event new: new, open, 3 free", "event gone: open, 2 free, 0 held, 0 booked, 0 blocked -> removed",
+            'event renamed title: new, "Lear"', "3 booked, 1 blocked")
+        lacks(out:match "State:.*", "brief")
+    end)
+
     it("lists the definitions, shows their source and removes them", function()
         must("plugin", "install", "blocklist", "--yes", "--no-test")
         finally(function() must("plugin", "remove", "blocklist", "--purge") end)
