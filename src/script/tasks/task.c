@@ -304,11 +304,15 @@ static void describe_raised(struct task *t, struct error *e)
     }
     const char *text = failure == 0 ? lua_tostring(co, -1) : NULL;
     /* Report ERR_LIMIT if memory ran out, either in the script or during the conversion. */
-    (void)error_set(e, no_memory || t->vm->sandbox.no_memory ? ERR_LIMIT : ERR_BADARG, "%s",
-                    text != NULL ? text : "an error without a message");
+    no_memory |= t->vm->sandbox.no_memory;
+    const char *fallback = no_memory ? "not enough memory" : "an error without a message";
+    (void)error_set(e, no_memory ? ERR_LIMIT : ERR_BADARG, "%s", text != NULL ? text : fallback);
     if (text != NULL) {
         use_script_location(co, text, e);
         hint_at_command(t->vm->scripts, text, e);
+    }
+    if (no_memory && t->vm->kind != VM_PLUGIN) {
+        error_hint(e, "keep less data at once, or raise `script_memory_bytes` in the profile");
     }
 }
 

@@ -26,6 +26,7 @@ local SUBJECT_BYTES_MAX = 200
 ---@field stamped table<string, string> Those of their IDs that have a stamp (input.lua), by the ID without it.
 ---@field counts table<string, integer> How often the script has made each call outside units.
 ---@field unit? WorkUnit
+---@field met table<string, table<integer, true>> The units of this attempt, for `meet`.
 ---@field finished string The unit whose end the next write reports, or "".
 local Journal = {}
 Journal.__index = Journal
@@ -41,6 +42,18 @@ function Journal:count(call)
     local count = (counts[call] or 0) + 1
     counts[call] = count
     return count
+end
+
+--- Notes a unit, and returns whether this attempt has met it before. A loop may visit millions, so the ID is kept as a
+--- number, in one of 256 tables. A single table would stall the node and need half as much again whenever it grows.
+---@param id string A result of `Run.hash`.
+---@return boolean
+function Journal:meet(id)
+    local part, number = id:sub(1, 2), tonumber(id:sub(3, 18), 16)
+    local met = self.met[part] or {}
+    local is_known = met[number] ~= nil
+    self.met[part], met[number] = met, true
+    return is_known
 end
 
 --- Adds a value to the next note of the current unit. Returns false if it is too large.
@@ -173,7 +186,8 @@ end
 ---@param run ActiveRun
 ---@return RunJournal
 function Journal.new(run)
-    return setmetatable({ run = run, done = {}, half_done = {}, stamped = {}, counts = {}, finished = "" }, Journal)
+    return setmetatable({ run = run, done = {}, half_done = {}, stamped = {}, counts = {}, met = {}, finished = "" },
+        Journal)
 end
 
 return Journal

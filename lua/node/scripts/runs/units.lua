@@ -110,7 +110,7 @@ return function(journal, name, items, key)
             local item_key = key_of(item, key)
             local plain = Run.hash(name .. "\0" .. item_key)
             local id = journal.stamped[plain] or plain
-            if journal:count(plain) > 1 then
+            if journal:meet(plain) then
                 if version.has "unique_unit_keys" then refuse_repeated(run, name, item_key) end
                 repeated, first_repeated = repeated + 1, first_repeated or item_key
             elseif journal.done[id] or journal.half_done[id] then
