@@ -4,6 +4,7 @@
  *
  *     OP ERRNO PART        OP (write, sync, allocate or read) fails with ERRNO (EIO or ENOSPC)
  *                          on files whose path contains PART, such as "log-" or "/".
+ *     OP HANG PART         OP waits until the line is removed.
  *     delay MS PART        Each write takes this much longer.
  *     space BYTES PART     statvfs() reports this much free space.
  *     inodes COUNT PART    statvfs() reports this many free inodes, of a million.
@@ -113,6 +114,10 @@ static int fault(const char *op, int fd)
         }
     }
     find(op, path, value, sizeof value);
+    while (strcmp(value, "HANG") == 0) {
+        (void)poll(NULL, 0, 10);
+        find(op, path, value, sizeof value);
+    }
     return value[0] == 0 ? 0 : strcmp(value, "ENOSPC") == 0 ? ENOSPC : EIO;
 }
 

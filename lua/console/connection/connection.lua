@@ -108,9 +108,10 @@ end
 
 --- Sends a line or a script once, passes its frames to the hooks, and returns its status and its error.
 local function run_once(connection, request, words)
-    local wait = { hooks = request.hooks, deadline_ms = request.hooks.deadline_ms }
+    local wait = { hooks = request.hooks }
     connection:send(words)
     while true do
+        wait.deadline_ms = request.hooks.deadline_ms
         if wait.deadline_ms and native.now_ms() > wait.deadline_ms then connection:fail "the time is up" end
         local reply = connection:expect_reply(wait, "IO")
         if reply.error then return program.FAILED, native.parse_error(reply.error) end

@@ -19,7 +19,7 @@ local OUTSIDE_ROLES = { founding = true, quarantined = true, removed = true }
 ---@field on_frame? fun(kind: string, text: string, columns: string)
 ---@field on_waiting? fun() Called at the second Ctrl-C. The first cancels the request, and the third disconnects.
 ---@field close_on_interrupt? boolean
----@field deadline_ms? number When to give up a line or a script, and close the socket.
+---@field deadline_ms? number When to give up a line or a script, and close the socket. A hook may set it.
 ---@field activity? string What a terminal shows while the node is silent.
 
 --- How long to wait for replies.

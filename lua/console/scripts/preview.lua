@@ -45,8 +45,7 @@ local function execute(preview, o, paused, script, tapes)
     trial.dry_run = true
     local streams <close> = script_streams.new(trial, NO_PRINTER, nil, tapes)
     local progress <close> = progress_line.start "making a preview (seconds)"
-    local hooks = { close_on_interrupt = true,
-        deadline_ms = not script.line.review and started_ms + TIME_MAX_MS or nil }
+    local hooks = { close_on_interrupt = true, activity = "copying the state for a preview" }
     streams.shares_input = true
     function streams.on_stall(path) preview.doubt = path .. " is unfinished or too long" end
     function hooks.on_frame(kind, text)
@@ -58,8 +57,9 @@ local function execute(preview, o, paused, script, tapes)
         elseif kind == "title" then
             local name, title = table.unpack(json.decode(text))
             preview.titles[name] = printable((title:gsub("%s", " ")))
-        elseif kind == "copied" then
-            preview.has_copy = true
+        elseif kind == "copied" then -- The copy's time depends on the state and the load, and not on the script.
+            preview.has_copy, hooks.activity = true, nil
+            hooks.deadline_ms = not script.line.review and native.now_ms() + TIME_MAX_MS or nil
         elseif kind == "doubt" or kind == "skipped" then
             preview[kind] = preview[kind] or text
         else
