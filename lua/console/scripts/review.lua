@@ -41,10 +41,15 @@ local function money_row(kind, subject, amount)
     return { "money", label, money.decimal(amount, currency ~= "" and currency or nil) .. " " .. currency }
 end
 
-local function add_rows(rows, amounts, kind, noun)
+--- Subjects with a title come first, because only some are listed.
+local function add_rows(rows, amounts, titles, kind, noun)
     local subjects = {}
     for name in pairs(amounts) do subjects[#subjects + 1] = name:match("^" .. kind .. " (.*)$") end
-    table.sort(subjects)
+    table.sort(subjects, function(a, b)
+        local has_a, has_b = titles[kind .. " " .. a] ~= nil, titles[kind .. " " .. b] ~= nil
+        if has_a ~= has_b then return has_a end
+        return a < b
+    end)
     for i, subject in ipairs(subjects) do
         local amount = amounts[kind .. " " .. subject]
         if kind == "event" and i > EVENTS_SHOWN then
@@ -60,12 +65,13 @@ end
 ---@return string
 function M.summary(amounts, subject, titles)
     local rows, width = {}, 0
-    for _, kind in ipairs(KINDS) do add_rows(rows, amounts, table.unpack(kind)) end
+    titles = titles or {}
+    for _, kind in ipairs(KINDS) do add_rows(rows, amounts, titles, table.unpack(kind)) end
     local lines = { subject .. (rows[1] and " gives:" or " makes no writes.") }
     for _, row in ipairs(rows) do width = math.max(width, #row[2]) end
     for i, row in ipairs(rows) do
         lines[i + 1] = ("  %-8s  %s%s  %s  %s"):format(row[1], row[2], (" "):rep(width - #row[2]), row[3],
-            titles and titles[row[1] .. " " .. row[2]] or ""):gsub(" +$", "")
+            titles[row[1] .. " " .. row[2]] or ""):gsub(" +$", "")
     end
     return table.concat(lines, "\n")
 end

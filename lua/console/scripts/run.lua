@@ -66,8 +66,8 @@ end
 ---@param is_lost boolean Whether the last frames may be missing.
 ---@param run? integer
 ---@param o Invocation
----@param is_at_limit boolean
-local function aftermath(script, count, is_lost, run, o, is_at_limit)
+local function aftermath(script, count, is_lost, run, o)
+    local is_at_limit = count.at_limit
     local parts = { ("%s%s %s made"):format(is_lost and "at least " or "", program.counted(count.made, "write"),
         count.made == 1 and "was" or "were") }
     if has_no_writes(count) and not is_lost and not script.line.resume then
@@ -156,7 +156,7 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
     return status, problem, advise(script, count, status < 0, run and json.decode(run).run,
-        status < 0 and elsewhere or o, problem ~= nil and problem.code == "LIMIT")
+        status < 0 and elsewhere or o)
 end
 
 --- Ctrl-C must be caught. The third result is a note to print after the error.

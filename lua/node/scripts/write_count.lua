@@ -12,6 +12,7 @@ local M = {}
 ---@field last? string The command of the last write.
 ---@field order? string Its order.
 ---@field node_command? string The last node command that may have written.
+---@field at_limit? boolean Whether the run has stopped at a limit on its writes or money, or at what was approved.
 
 ---@type WriteCount?
 local count
@@ -45,6 +46,11 @@ function M.finished(name, response, code, message)
     if code or rawget(fields, "dry_run") then return end
     local order = rawget(fields, "order")
     count.made, count.last, count.order = count.made + 1, name, type(order) == "string" and order or nil
+end
+
+function M.reach_limit()
+    if count then count.at_limit = true end
+    M.report()
 end
 
 local function reported(name, ...)

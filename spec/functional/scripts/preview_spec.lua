@@ -216,6 +216,26 @@ describe("a script for 0.8", function()
         assert.same({ 800, 800, 800 }, prices())
     end)
 
+    it("advises no higher limit after another lack of room", function()
+        save(CREDIT .. 'local all = {} while true do all[#all + 1] = ("x"):rep(1 << 20) end')
+        local err = run(1, "--max-writes=9")
+        assert.matches("^LIMIT .*to finish the run", err)
+        assert.not_matches("max%-writes", err)
+    end)
+
+    it("lists the first of many events, with their titles", function()
+        for i = 1, 25 do c:must(1, "add-event", event .. "-" .. i, "A 1-9") end
+        save [[local commands = {}
+            for i = 1, 2005 do -- The preview does not describe the last five.
+                local n = i <= 2000 and 6 + i % 20 or i - 2000
+                commands[i] = { "set-event", arg[1] .. "-" .. n, "--attributes", { title = "Trip " .. n, turn = i } }
+            end
+            assert(#script.batch(commands) == 0)]]
+        local summary = run(0, "--review", "--yes"):match "The preview gives.*"
+        assert.equal(20, select(2, summary:gsub("event +e%d+%-(%d+) +100 changes  Trip %1\n", "")), summary)
+        assert.matches("and 5 more", summary)
+    end)
+
     it("does not ask if its preview fails without a write", function()
         save 'assert(usher.book { "nowhere", "ann", "A1" })'
         t = terminal.start(words(), { dir = uv.cwd() .. "/" .. c.dir, env = env(), width = 170, height = 50 })

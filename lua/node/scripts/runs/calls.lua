@@ -3,6 +3,7 @@
 local Journal = require "node.scripts.runs.journal"
 local Run = require "node.scripts.runs.run"
 local version = require "node.scripts.version"
+local write_count = require "node.scripts.write_count"
 
 local M = {}
 
@@ -62,6 +63,7 @@ local function stop_if_fatal(journal, message, code, hint)
         local run = journal.run
         if run.script_limits then hint = hint .. "; if that limit is script.limit, first raise it in the file" end
         if run.context.dry_run then message, hint = message:gsub("^run %d+ is stopped", "it would stop"), nil end
+        write_count.reach_limit()
         run:stop(message, code, hint)
     end
     if Run.is_stop(message) or journal.unit and TEMPORARY[code] then journal.run:stop(message, code, hint) end
@@ -141,7 +143,10 @@ local function use_agreed(journal, name)
     run:check()
     local agreed = run.options.agreed
     if not agreed then return end
-    if (agreed[key] or 0) == 0 then run:stop(("the next `%s` would exceed what was agreed"):format(name), "LIMIT") end
+    if (agreed[key] or 0) == 0 then
+        write_count.reach_limit()
+        run:stop(("the next `%s` would exceed what was agreed"):format(name), "LIMIT")
+    end
     agreed[key] = agreed[key] - 1
 end
 
