@@ -64,6 +64,7 @@ local function held_data(release)
         old:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
         old:must(1, "set", "usher.hold-feature-level", "true")
         sell(old, 1, "A1")
+        old:catch_up() -- A node that lacks the hold has no reason to refuse its data.
     end))
 end
 
