@@ -19,16 +19,17 @@ if not (orders and credited and credited > 0 and credited % 100 == 0 and orders 
 end
 cluster.usher = (arg[3] or "build/release") .. "/usher"
 
+local COMMANDS = [[local commands = {}
+    for order in usher.each("orders", { event = arg[1], status = "booked" }) do
+        commands[#commands + 1] = { "goodwill", order.id, order.price // 10, "--reason", "Late" }
+    end ]]
 local SCRIPTS = {
     units = [[local script = require "usher.script"
         for order in script.units("credit", usher.each("orders", { event = arg[1], status = "booked" })) do
             assert(usher.goodwill { order.id, order.price // 10, reason = "Late" })
         end]],
-    batch = [[local commands = {}
-        for order in usher.each("orders", { event = arg[1], status = "booked" }) do
-            commands[#commands + 1] = { "goodwill", order.id, order.price // 10, "--reason", "Late" }
-        end
-        assert(#require("usher.script").batch(commands) == 0)]],
+    batch = COMMANDS .. 'assert(#require("usher.script").batch(commands) == 0)',
+    unsent = COMMANDS .. 'assert(usher.set { "note", #commands })',
     one = [[assert(usher.set { "note", 1 })]],
     sum = [[local sum = 0
         for order in usher.each("orders", { status = "booked" }) do sum = sum + order.price end
@@ -106,12 +107,14 @@ local pipelined = measure("credits, pipelined by a client", credited, 1, credit,
 local singly = measure("the same, one at a time", credited, 1, credit, ids, 1)
 local batch = measure("credits, by script.batch", credited, 1, run, "batch", "e2")
 local units = measure("credits, by a script with units", credited, 1, run, "units", "e3")
+local unsent = measure("the batch's start and reading", credited, READ_ROUNDS, run, "unsent", "e4")
 local start = measure("a dry run of one write", 1, READ_ROUNDS, run, "one", nil, "--dry-run")
 local dry_batch = measure("a dry run of the batch", credited, READ_ROUNDS, run, "batch", "e4", "--dry-run")
 local dry_units = measure("a dry run of the units", credited, READ_ROUNDS, run, "units", "e4", "--dry-run")
 measure("a sum over all orders", orders // credited * credited, READ_ROUNDS, run, "sum")
 print ""
 print_ratio("script.batch / pipelined", batch, pipelined)
+print_ratio("the same, after start and reading", batch, pipelined, unsent)
 print_ratio("units / one at a time", units, singly)
 print_ratio("the batch: dry run / real run", dry_batch, batch, start)
 print_ratio("the units: dry run / real run", dry_units, units, start)
