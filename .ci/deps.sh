@@ -71,6 +71,7 @@ packages_of() { # packages_of GROUP...
 
 group_of() { # group_of COMMAND [ARGUMENT...]: prints the group of packages that the command uses, if it uses any.
     case "$1 ${2:-}" in
+    "docs "* | "types "* | "proof --for" | "t --list") echo docs ;;
     "build core") echo core ;;
     "build fuzz" | "build coverage") echo fuzz ;;
     "test core" | "laws "*) echo core-test ;;
@@ -78,7 +79,6 @@ group_of() { # group_of COMMAND [ARGUMENT...]: prints the group of packages that
     "test "* | "screenshots "*) echo test ;;
     "t "* | "mutate "*) echo any-test ;;
     "package "* | "reproduce "*) echo package ;;
-    "docs "* | "types "*) echo docs ;;
     "deps "*) echo "${2:-test}" ;;
     "check "* | "lint "* | "format "* | "fuzz "* | "coverage "* | "site "* | "bench "* | "slow "* | "proof "*) echo "$1" ;;
     esac

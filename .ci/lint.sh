@@ -109,7 +109,7 @@ tests_run_by() (
         test_fuzz find_races say; do
         eval "$idle() { :; }"
     done
-    run_tests() { ctest --test-dir "build/lists/$1" -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p'; }
+    run_tests() { tests_of "build/lists/$1" "${@:2}"; }
     "cmd_$1"
 )
 lint_test_lists() {

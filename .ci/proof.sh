@@ -4,19 +4,33 @@
 # than an hour. docs/internals/testing.md says which change needs which part.
 
 proof_parts() { compgen -A function prove_ | sed 's/^prove_//; y/_/-/'; }
+# A spec declares its long form in a line such as `-- Long form: USHER_SEEDS=200`.
+long_forms() { git grep --untracked '^-- Long form: ' -- "*/${1:+$1/}*_spec.lua"; } # long_forms [FEATURE]
+generated_parts() { long_forms | sed 's|/[^/]*_spec\.lua:.*||; s|.*/|generated:|' | sort -u; }
+
+name_needed_proof() { lua5.4 .ci/needed-proof.lua <(generated_parts); } # Reads the names of files from its input.
 
 cmd_proof() {
+    if [ "${1:-}" = --for ]; then
+        [ $# -gt 1 ] || die "name the files or folders that you want to change"
+        local path
+        for path in "${@:2}"; do [ -n "$(files "$path")" ] || die "Git knows no file or folder $path"; done
+        files "${@:2}" | name_needed_proof
+        return
+    fi
     export USHER_NEEDS_BROWSER=1
-    local part before failed=()
+    local part name feature before failed=()
     # shellcheck disable=SC2046
     [ $# -gt 0 ] || set -- $(proof_parts)
     for part; do
-        grep -qxF -- "$part" <(proof_parts) || die "the proof has no part $part; its parts are: $(proof_parts | xargs)"
+        grep -qxF -- "$part" <(proof_parts; generated_parts) ||
+            die "the proof has no part $part; its parts are: $({ proof_parts; generated_parts; } | xargs)"
     done
     for part; do
         before=$FAILED PHASE_PREFIX="$part: "
         phase build
-        "prove_${part//-/_}"
+        IFS=: read -r name feature <<<"$part"
+        "prove_${name//-/_}" "$feature"
         [ "$FAILED" = "$before" ] || failed+=("$part")
     done
     [ "${#failed[@]}" = 0 ] || say "to repeat what has failed, run: ./dev proof ${failed[*]}"
@@ -25,8 +39,8 @@ cmd_proof() {
 
 specs_with_sanitizers() { # specs_with_sanitizers CTEST-ARGUMENT...
     provide_luals || true # A spec needs it.
-    step build build quick usher_house
-    step build build asan spec_programs
+    prepare build quick usher_house
+    prepare build asan spec_programs
     phase "specs with sanitizers"
     run_tests asan "$@"
 }
@@ -37,25 +51,24 @@ prove_pages() { specs_with_sanitizers -R '^spec/shop/page/' -LE '^sanitized$'; }
 prove_core() {
     specs_with_sanitizers -R '^(spec/(unit|policy|functional)|lua/policy)/' -LE '^sanitized$'
     phase "specs that CI does not run on usher-core"
-    step build build quick spec_programs usher_core_house
+    prepare build quick spec_programs usher_core_house
     run_tests quick -L '^core$' -LE '^(quick|rest)$'
 }
 
 prove_releases() {
     local -x USHER_RELEASES=all
-    step "released versions" build_released
+    prepare build_released
     specs_with_sanitizers -R '^spec/released/'
 }
 
-# A spec declares its long form in a line such as `-- Long form: USHER_SEEDS=200`.
-prove_generated() {
+prove_generated() { # prove_generated [FEATURE]
     local spec settings
-    step build build quick spec_programs
+    prepare build quick spec_programs
     while IFS=: read -r spec _ settings; do
         phase "$spec"
         # shellcheck disable=SC2086
         run_with $settings -- run_tests quick -R "^${spec%_spec.lua}\$" </dev/null
-    done < <(git grep --untracked '^-- Long form: ' -- '*_spec.lua')
+    done < <(long_forms "$1")
 }
 run_with() { # run_with VARIABLE=VALUE... -- COMMAND...
     while [ "$1" != -- ]; do local -x "${1?}"; shift; done
@@ -63,24 +76,24 @@ run_with() { # run_with VARIABLE=VALUE... -- COMMAND...
 }
 
 prove_analyzer() { phase clang-tidy; step clang-tidy lint_tidy; }
-prove_fuzz() { step build build fuzz fuzzers; test_fuzz fuzz 60 -seed=1; }
+prove_fuzz() { prepare build fuzz fuzzers; test_fuzz fuzz 60 -seed=1; }
 prove_mutants_in_c() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by test; }
 prove_mutants_in_specs() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by spec; }
 
 prove_planted() { phase "planted bugs"; step planted lua5.4 tests/sim/plant.lua; }
 
 prove_sim() {
-    step build build quick usher-sim
-    step build build asan usher-sim
+    prepare build quick usher-sim
+    prepare build asan usher-sim
     test_sim 400 600
 }
 
 # Link-time optimization compiles each program's code again, so only these C tests run on the release build.
 RELEASE_TESTS=(test_model test_commands test_rules test_policy_best)
 prove_optimized() {
-    step build build quick usher_house
+    prepare build quick usher_house
     # bench_raft_uv is the one program there that links libraft's own disk and network code.
-    step build build release usher lua_interpreter usher_faults bench_raft_uv "${RELEASE_TESTS[@]}"
+    prepare build release usher lua_interpreter usher_faults bench_raft_uv "${RELEASE_TESTS[@]}"
     phase tests
     run_tests release -R "^($(tr ' ' '|' <<<"${RELEASE_TESTS[*]}")|spec/functional/cluster/faults)\$"
     TEST_CASE="in the README" run_tests release -R '^spec/shop/functional/manual/readme$' # The tutorial needs usher-core.
@@ -122,8 +135,8 @@ package_satisfies() {
 RACE_SPECS=('functional/backups/backup:under load' 'functional/node/node_life:second signal'
     'functional/certificates/tls_clients:SIGHUP' shop/functional/tickets/tickets shop/functional/mail/mail_plugin)
 prove_races() {
-    step build build quick lua_interpreter usher_house
-    step build build tsan usher
+    prepare build quick lua_interpreter usher_house
+    prepare build tsan usher
     phase ThreadSanitizer
     local spec pids=() i
     rm -rf build/tsan/races
@@ -149,6 +162,6 @@ find_races() {
         head -n 80 "$log".race.* >&2
         return 1
     fi
-    printf '%s: no race in %s cases\n' "$name" "$(grep -c '^ok' "$log.tap")"
     grep -q '^ok' "$log.tap" || { tail -n 40 "$log.tap" >&2; return 1; }
+    printf 'no race in spec/%s\n' "$1"
 }

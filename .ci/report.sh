@@ -4,10 +4,9 @@
 # of several runs in one file. Each line has the kind (phase or test), the seconds and the name.
 PASSED=0 FAILED=0 PHASE= PHASE_START=0 TIMES=
 
-step() { # step NAME COMMAND...: runs one check and counts its result.
-    local name=$1; shift
-    if "$@"; then PASSED=$((PASSED + 1)); else FAILED=$((FAILED + 1)); printf 'FAILED: %s\n' "$name" >&2; fi
-}
+fail() { FAILED=$((FAILED + 1)); printf 'FAILED: %s\n' "$1" >&2; }
+step() { if "${@:2}"; then PASSED=$((PASSED + 1)); else fail "$1"; fi; } # step NAME COMMAND...: runs and counts a check.
+prepare() { "$@" || fail "$*"; } # prepare COMMAND...: a build is no check, so only its failure counts.
 
 record_times() { TIMES+=$(cat)$'\n'; } # Reads the lines from its input, which must not be a pipeline's.
 
@@ -66,7 +65,7 @@ finish_background() {
         if [[ $(tail -n 1 "$log") =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]]; then
             PASSED=$((PASSED + BASH_REMATCH[1])) FAILED=$((FAILED + BASH_REMATCH[2]))
         else
-            step "the checks in the background ended early, see $log" false
+            fail "the checks in the background ended early, see $log"
         fi
     done
 }

@@ -6,11 +6,11 @@ cmd_slow() {
     export USHER_NEEDS_BROWSER=1
     provide_luals || true # A slow spec needs it too. If it is missing, the check of the types says so.
     phase "builds for the tests"
-    step build build quick spec_programs usher_core_house usher_shared usher-sim
+    prepare build quick spec_programs usher_core_house usher_shared usher-sim
     local without_history=()
     if git cat-file -e "${RELEASES[0]}" 2>/dev/null; then
         phase "the previous release"
-        step "released versions" build_released
+        prepare build_released
     else
         say "not checked: spec/released, for which the history is needed (git fetch --unshallow)"
         without_history=(-E '^spec/released/')
@@ -46,5 +46,5 @@ check_source() {
 }
 build_with_sanitizers() {
     phase "build with sanitizers"
-    step build build asan all fuzzers
+    prepare build asan all fuzzers
 }

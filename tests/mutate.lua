@@ -1,6 +1,7 @@
---- Implements `./dev mutate [NAME...]`. It applies the entries of tests/mutants one by one and requires the named test
---- case to fail for each. A mutant that survives reveals a gap in the tests. `-l` lists the mutants and marks those
---- that no longer match the source. `--caught-by test` takes those of the C tests, and `--caught-by spec` the others.
+--- Implements `./dev mutate [NAME | FILE]...`. It applies the entries of tests/mutants one by one and requires the
+--- named test case to fail for each. A mutant that survives reveals a gap in the tests. `-l` lists the mutants and
+--- marks those that no longer match the source. `--caught-by test` takes those of the C tests, and `--caught-by spec`
+--- the others.
 ---
 --- It works on a copy of the tree in build/mutate, which later runs update. The test output for each mutant is saved in
 --- build/mutate/build/NAME.log. A full run is long, so only `./dev proof` includes it.
@@ -180,13 +181,15 @@ for i, word in ipairs(arg) do
 end
 local known, chosen = {}, {}
 for _, mutant in ipairs(mutants) do
-    known[mutant.name] = true
-    local is_named = next(only) == nil or only[mutant.name]
+    local is_named = next(only) == nil
+    for _, name in ipairs { mutant.name, table.unpack(mutant.paths) } do
+        known[name], is_named = true, is_named or only[name]
+    end
     if is_named and (not kind or mutant[kind]) then chosen[#chosen + 1] = mutant end
 end
 for name in pairs(only) do
     if not known[name] then
-        io.stderr:write("no such mutant: ", name, "; see ./dev mutate -l\n")
+        io.stderr:write("no mutant has the name or the file ", name, "; see ./dev mutate -l\n")
         os.exit(2)
     end
 end

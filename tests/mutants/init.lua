@@ -9,8 +9,14 @@
 ---   case        The test that must fail: a C test's name, or part of a busted title.
 ---   seconds     The timeout of the test run (optional).
 ---
+--- This file adds `paths`: the files whose change can let the mutant survive.
+---
 --- When the code changes, update `from` so that the mutant violates the same guarantee. Never delete an entry just
 --- because its text no longer matches.
+local test_sources = {}
+local sources <close> = assert(io.popen("ls tests/unit/*/test_*.c"))
+for path in sources:lines() do test_sources[path:match "([^/]+)%.c$"] = path end
+
 local mutants = {}
 local listing <close> = assert(io.popen("ls tests/mutants/*.lua"))
 for path in listing:lines() do
@@ -20,6 +26,7 @@ for path in listing:lines() do
                 local file <close> = assert(io.open(mutant.file))
                 mutant.from, mutant.to = file:read "a", ""
             end
+            mutant.paths = { mutant.file, path, mutant.spec or test_sources[mutant.test] }
             mutants[#mutants + 1] = mutant
         end
     end
