@@ -46,7 +46,7 @@ specs_with_sanitizers() { # specs_with_sanitizers CTEST-ARGUMENT...
 }
 
 prove_sanitized() { specs_with_sanitizers -L '^sanitized$' -E '^spec/released/'; }
-prove_shop() { specs_with_sanitizers -R '^(spec/shop/(unit|policy|functional)|lua/(shop|plugins))/' -LE '^sanitized$'; }
+prove_shop() { specs_with_sanitizers -R '^(spec/shop/(unit|policy|functional)|lua/(shop|plugins))/' -LE '^(sanitized|build)$'; }
 prove_pages() { specs_with_sanitizers -R '^spec/shop/page/' -LE '^sanitized$'; }
 prove_core() {
     specs_with_sanitizers -R '^(spec/(unit|policy|functional)|lua/policy)/' -LE '^sanitized$'
@@ -91,12 +91,13 @@ prove_sim() {
 # Link-time optimization compiles each program's code again, so only these C tests run on the release build.
 RELEASE_TESTS=(test_model test_commands test_rules test_policy_best)
 prove_optimized() {
-    prepare build quick usher_house
+    prepare build quick lua_interpreter usher_house
     # bench_raft_uv is the one program there that links libraft's own disk and network code.
     prepare build release usher lua_interpreter usher_faults bench_raft_uv "${RELEASE_TESTS[@]}"
     phase tests
     run_tests release -R "^($(tr ' ' '|' <<<"${RELEASE_TESTS[*]}")|spec/functional/cluster/faults)\$"
     TEST_CASE="in the README" run_tests release -R '^spec/shop/functional/manual/readme$' # The tutorial needs usher-core.
+    run_tests quick -L '^build$'
     phase package
     step package test_package
 }

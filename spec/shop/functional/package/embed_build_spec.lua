@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow build
 --- The library in other people's builds: the example of docs/connect/embed.md as a project of its own.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
