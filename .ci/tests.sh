@@ -121,17 +121,25 @@ cmd_t() {
 }
 
 # ---- ./dev check ----------------------------------------------------------------------
-cmd_check() { # Lints the files that differ from the upstream branch, or from HEAD.
-    SINCE=$(git merge-base HEAD '@{upstream}' 2>/dev/null || echo HEAD)
+start_of_changes() { # Prints the commit at which this branch has left its upstream branch, or else main.
+    local branch
+    for branch in '@{upstream}' origin/HEAD main HEAD; do
+        ! git merge-base HEAD "$branch" 2>/dev/null || return 0
+    done
+}
+cmd_check() {
+    local status=0
+    SINCE=$(start_of_changes)
     phase "lint of what differs from $(git rev-parse --short "$SINCE")"
     lint_quick
     step clang-tidy lint_tidy
     phase "build and unit tests"
     build quick quick_tests
     run_tests quick -L '^unit$' -L '^quick$'
-    phase "what these changes need besides CI (docs/internals/testing.md#which-change-needs-which-part)"
+    closing || status=$?
+    say "what the changes since $(git rev-parse --short "$SINCE") need besides CI"
     files | name_needed_proof
-    closing
+    return "$status"
 }
 
 # ---- ./dev test -----------------------------------------------------------------------
