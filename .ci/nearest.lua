@@ -28,7 +28,7 @@ local word = arg[1]
 local last = word:match "[^/]*$"
 local near, fewest = {}, #last // 3 + 1
 for name in io.lines() do
-    local edits = distance(last, name:match "[^/]*$")
+    local edits = math.min(distance(last, name:match "[^/]*$"), distance("test_" .. last, name))
     if edits < fewest then near, fewest = {}, edits end
     if edits == fewest then near[#near + 1] = name end
 end

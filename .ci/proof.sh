@@ -14,8 +14,12 @@ cmd_proof() {
     if [ "${1:-}" = --for ]; then
         [ $# -gt 1 ] || die "name the files or folders that you want to change"
         local path
-        for path in "${@:2}"; do [ -n "$(files "$path")" ] || die "Git knows no file or folder $path"; done
-        files "${@:2}" | name_needed_proof
+        for path in "${@:2}"; do
+            [[ -e $path || $path == */* ]] || die "there is no $path; give the path from the top folder, as in src/base/buf.h"
+        done
+        for path in "${@:2}"; do
+            files "$path" | grep . || { say "$path does not exist, so it counts as a new file"; echo "$path"; }
+        done | name_needed_proof
         return
     fi
     export USHER_NEEDS_BROWSER=1

@@ -2,9 +2,10 @@
 
 # Counts the results of a run, and records where its time goes. `.ci/run` sets $USHER_TIMES to collect the records
 # of several runs in one file. Each line has the kind (phase or test), the seconds and the name.
-PASSED=0 FAILED=0 PHASE= PHASE_START=0 TIMES=
+PASSED=0 FAILED=0 PHASE= PHASE_START=0 TIMES= RESULTS=
 
-fail() { FAILED=$((FAILED + 1)); printf 'FAILED: %s\n' "$1" >&2; }
+record_output() { RESULTS+=$(cat)$'\n== end\n'; } # Keeps its input for failures.awk. It must not be a pipeline's.
+fail() { FAILED=$((FAILED + 1)); printf 'FAILED: %s\n' "$1" >&2; record_output <<<"FAILED: $1"; }
 step() { if "${@:2}"; then PASSED=$((PASSED + 1)); else fail "$1"; fi; } # step NAME COMMAND...: runs and counts a check.
 prepare() { "$@" || fail "$*"; } # prepare COMMAND...: a build is no check, so only its failure counts.
 
@@ -31,8 +32,12 @@ print_times() { # Reads the records from its input.
 
 closing() {
     end_phase
-    if [ -n "${USHER_TIMES:-}" ]; then printf '%s' "$TIMES" >>"$USHER_TIMES"
-    elif [ -n "$TIMES" ]; then print_times <<<"$TIMES" >&2; fi
+    if [ -n "${USHER_TIMES:-}" ]; then
+        printf '%s' "$TIMES" >>"$USHER_TIMES"
+    else
+        [ -z "$TIMES" ] || print_times <<<"$TIMES" >&2
+        [ "$FAILED" = 0 ] || LC_ALL=C awk -f .ci/failures.awk <<<"$RESULTS" >&2
+    fi
     printf '%d passed, %d failed\n' "$PASSED" "$FAILED"
     [ "$FAILED" = 0 ]
 }
@@ -62,6 +67,7 @@ finish_background() {
     for log in "${BACKGROUND_LOGS[@]}"; do
         record_times <"${log%.log}.times"
         sed -E '/^ +[0-9]+ %$/d; /^[0-9]+ passed, [0-9]+ failed$/d; s/^== /-- /' "$log" >&2
+        record_output <"$log"
         if [[ $(tail -n 1 "$log") =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]]; then
             PASSED=$((PASSED + BASH_REMATCH[1])) FAILED=$((FAILED + BASH_REMATCH[2]))
         else

@@ -14,14 +14,15 @@ export LSAN_OPTIONS=suppressions=$PWD/.ci/leaks.supp:print_suppressions=0:${LSAN
 # per file, the output of failed tests, and the cases that cannot run on this machine. With TEST_CASE, a file also passes
 # if none of its cases is selected, so it prints the cases that have passed instead of the files.
 run_tests() {
-    local preset=$1 log=build/$1/Testing/Temporary/LastTest.log ok bad
+    local preset=$1 log=build/$1/Testing/Temporary/LastTest.log shown=build/$1/shown.log ok bad
     shift
     rm -f "$log"
     # The module for specs in the process has no sanitizers, so those builds do not compile it again.
     case $preset in asan | tsan) local -x USHER_HOUSE=$PWD/build/quick/usher_house.so ;; esac
     ctest --test-dir "build/$preset" -j $(($(nproc) * 2)) --output-on-failure --no-label-summary "$@" 2>&1 |
         sed -uE -e '/^(Internal ctest|Test project| +Start +[0-9]+:|$)/d; /^100% tests passed/,$d' \
-            -e "${TEST_CASE:+/ Passed +[0-9.]+ sec\$/d}" >&2 || true
+            -e "${TEST_CASE:+/ Passed +[0-9.]+ sec\$/d}" | tee "$shown" >&2 || true
+    record_output <"$shown"
     [ -z "${TEST_CASE:-}" ] || sed -nE '/# SKIP/d; s/^(ok [0-9]+ -|\[ +OK \]) /passed: /p' "$log" >&2
     local skipped; skipped=$(sed -n 's/^ok [0-9]* - # SKIP /not checked: /p' "$log" 2>/dev/null || true)
     [ -z "$skipped" ] || say "$skipped"
@@ -46,80 +47,6 @@ list_cases() { # list_cases PRESET CTEST-ARGUMENT...: explains an empty selectio
 }
 tests_of() { ctest --test-dir "$1" -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p'; } # tests_of FOLDER CTEST-ARGUMENT...
 
-# ---- ./dev t --------------------------------------------------------------------------
-# run_named NAME[:CASE]: builds what the test needs and runs it, in the quick build or in $PRESET. The name core/SPEC
-# runs a spec or a folder on usher-core.
-run_named() {
-    local name=${1%%:*} preset=${PRESET:-quick} targets tests
-    case "$1" in *:*) export TEST_CASE=${1#*:} ;; *) unset TEST_CASE ;; esac
-    name=${name%/} name=${name%_spec.lua}
-    case "$name" in tests/unit/* | test_*.c) name=$(basename "$name" .c) ;; esac
-    if [ -d "tests/unit/$name" ]; then
-        mapfile -t targets < <(basename -s .c "tests/unit/$name"/test_*.c)
-        tests="-L ^$name\$"
-    elif compgen -G "tests/unit/*/$name.c" >/dev/null; then
-        targets=("$name") tests="-R ^$name\$"
-        [ -z "${TEST_CASE:-}" ] || TEST_CASE="*$TEST_CASE*"
-    elif [[ $name == core/* ]] && { [ -d "${name#core/}" ] || [ -f "${name#core/}_spec.lua" ]; }; then
-        targets=(spec_programs usher_core_house) tests="-R ^$name(/|\$)"
-    elif [ -d "$name" ] || [ -f "${name}_spec.lua" ]; then
-        targets=(spec_programs) tests="-R ^$name(/|\$)"
-        case "$name" in
-        spec/unit* | spec/policy* | spec/shop/unit* | spec/shop/policy* | lua/*) targets=(usher_house) ;;
-        spec | spec/released*) build_released ;;
-        esac
-    else
-        die "no feature, module, test or spec is called $name; $(runnable_names | lua5.4 .ci/nearest.lua "$name" ||
-            echo 'to see all names, run: ./dev t --list')"
-    fi
-    phase "$1"
-    case $preset in asan | tsan) [[ $name == test_* || -d tests/unit/$name ]] || build quick usher_house ;; esac
-    build "$preset" "${targets[@]}"
-    # shellcheck disable=SC2086
-    run_tests "$preset" $tests
-}
-
-features() { # Prints the names of the features, the plugins and the other areas that have specs.
-    basename -a spec/{,shop/}{unit,policy,functional}/*/ spec/shop/page/*/ lua/{,shop/}features/*/ lua/plugins/*/ |
-        grep -vxE 'scenes|support' | sort -u
-}
-
-runnable_names() { # Prints the features, the modules with C tests, the C tests, and the specs with their folders.
-    { features; basename -a tests/unit/*/; } | sort -u
-    basename -s .c tests/unit/*/test_*.c
-    find spec lua -name '*_spec.lua' -not -path 'lua/templates/*' -not -path 'spec/data/*' -printf '%h\n%p\n' |
-        sed 's/_spec\.lua$//' | sort -u
-}
-
-# run_feature NAME[:CASE]: runs a feature's specs of all kinds. Without a case, it also runs the feature's scene and
-# the tests of a C module of that name.
-run_feature() {
-    local name=${1%%:*} preset=${PRESET:-quick}
-    local specs="^(spec/(shop/)?(unit|policy|functional|page)|lua/plugins)/$name/"
-    case "$1" in *:*) export TEST_CASE=${1#*:} ;; *) unset TEST_CASE ;; esac
-    if [ "$1" != "$name" ] || find spec lua/plugins -name '*_spec.lua' | grep -E "$specs" >/dev/null; then
-        phase "$1"
-        case $preset in asan | tsan) build quick usher_house ;; esac
-        build "$preset" spec_programs
-        run_tests "$preset" -R "$specs"
-    fi
-    [ "$1" = "$name" ] || return 0
-    [ ! -d "tests/unit/$name" ] || run_named "tests/unit/$name"
-    if compgen -G "spec/shop/scenes/*/$name.lua" >/dev/null; then
-        run_named "spec/shop/functional/commands/features:runs the %l+ ${name//-/%-}\$"
-    fi
-}
-
-cmd_t() {
-    [ $# -gt 0 ] || die "name a feature (waiting_list), a test (test_buf), one case of it (test_buf:truncated), a module (store), a spec or a folder (spec/policy/rules)"
-    [ "$1" != --list ] || { runnable_names; return; }
-    local name
-    for name in "$@"; do
-        if grep -qxF -- "${name%%:*}" <(features); then run_feature "$name"; else run_named "$name"; fi
-    done
-    closing
-}
-
 # ---- ./dev check ----------------------------------------------------------------------
 start_of_changes() { # Prints the commit at which this branch has left its upstream branch, or else main.
     local branch
@@ -128,7 +55,6 @@ start_of_changes() { # Prints the commit at which this branch has left its upstr
     done
 }
 cmd_check() {
-    local status=0
     SINCE=$(start_of_changes)
     phase "lint of what differs from $(git rev-parse --short "$SINCE")"
     lint_quick
@@ -136,10 +62,9 @@ cmd_check() {
     phase "build and unit tests"
     build quick quick_tests
     run_tests quick -L '^unit$' -L '^quick$'
-    closing || status=$?
+    closing || return
     say "what the changes since $(git rev-parse --short "$SINCE") need besides CI"
-    files | name_needed_proof
-    return "$status"
+    { git diff --name-only --no-renames "$SINCE"; git ls-files --others --exclude-standard; } | name_needed_proof
 }
 
 # ---- ./dev test -----------------------------------------------------------------------

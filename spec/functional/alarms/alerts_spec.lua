@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Tests the alerting rules in contrib/prometheus, and the metrics and the key that they rely on.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"

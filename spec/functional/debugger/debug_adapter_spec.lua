@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Tests `usher policy debug --dap` with Microsoft's test client, which `./dev slow` installs. The assertions are in
 --- spec/support/debug_client.cjs.
 local cluster = require "spec.support.cluster"

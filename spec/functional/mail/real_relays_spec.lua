@@ -1,4 +1,4 @@
--- Labels: slow sanitized
+-- Labels: slow sanitized tools
 --- Tests which refusals of the real Exim and Postfix are retried.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"

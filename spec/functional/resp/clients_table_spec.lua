@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Tests Redis client libraries with their default settings against a cluster (see spec/support/clients.lua). `./dev
 --- deps proof` installs them. All libraries run concurrently.
 local cluster = require "spec.support.cluster"

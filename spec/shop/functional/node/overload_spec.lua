@@ -1,4 +1,4 @@
--- Labels: slow sanitized
+-- Labels: slow sanitized tools
 --- A full node rejects newcomers, and still serves buyers and staff (docs/sell/high-demand.md).
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"

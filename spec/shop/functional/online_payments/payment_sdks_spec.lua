@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Checks the fake providers and the plugins against the official SDKs, which `./dev slow` installs.
 local payments = require "spec.shop.support.payments"
 local process = require "spec.support.process"

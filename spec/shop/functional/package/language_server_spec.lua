@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 -- Tests the types of new folders with lua-language-server, which `./dev types` and `./dev slow` provide.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"

@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Tests the shop embedded in a venue's own site, with payment on a third site.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"

@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Buys tickets, and scans them without a network, in the engines of the browsers other than Chromium.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"

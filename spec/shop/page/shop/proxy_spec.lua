@@ -1,4 +1,4 @@
--- Labels: slow
+-- Labels: slow tools
 --- Tests the shop and the box office in a real browser, served by nginx under a sub-path.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"

@@ -1,3 +1,4 @@
+-- Specs: plugins codes
 install [[return plugin { name = "giver", needs = { tx = { "set_code" } }, commands = { command {
     name = "give-code", summary = "Give a code",
     run = function(tx) tx:set_code("GIVEN", { kind = "voucher", amount = 500 }) return {} end } } }]]

@@ -1,1 +1,2 @@
+-- Specs: plugins
 check("early-access $event ann", { event = event })

@@ -1,1 +1,2 @@
+-- Specs: console scripts
 check("complete 'close-ev'", { items = { { text = "close-event" } } })

@@ -1,3 +1,4 @@
+-- Specs: alarms online_payments
 local json = require "cjson"
 local process = require "spec.support.process"
 

@@ -1,1 +1,2 @@
+-- Specs: online_payments
 buy_through_provider "mollie"

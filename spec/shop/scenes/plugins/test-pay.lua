@@ -1,3 +1,4 @@
+-- Specs: online_payments
 local process = require "spec.support.process"
 
 run "plugin install test-pay --yes"

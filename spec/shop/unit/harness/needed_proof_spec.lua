@@ -25,6 +25,7 @@ describe("the proof that a change needs", function()
 
     it("has the parts of every row that names a file", function()
         assert.equal("./dev proof core sanitized\n", needed_for "src/main.c")
+        assert.equal("./dev proof core sanitized\n", needed_for "src/script/not_yet_written.c")
         assert.matches("^./dev proof analyzer pages sanitized shop\n", needed_for "src/shop")
         assert.matches("^./dev proof generated:bills generated:invoices\n",
             needed_for("lua/plugins/invoices", "spec/shop/policy/bills"))
