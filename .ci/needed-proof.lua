@@ -50,6 +50,11 @@ for _, rule in ipairs(read_rules()) do
     end
 end
 
+local fuzzers <close> = assert(io.popen "cat tests/fuzz/fuzz_*")
+local fuzzed = fuzzers:read "a"
+for module in fuzzed:gmatch 'require[ (]"(.-)"' do apply("lua*/" .. module:gsub("%.", "/") .. ".lua", "fuzz") end
+for header in fuzzed:gmatch '#include "(.-)%.h"' do apply("src/" .. header .. ".*", "fuzz") end
+
 local has_mutant, mutated = {}, {}
 for _, mutant in ipairs(dofile "tests/mutants/init.lua") do
     for _, path in ipairs(mutant.paths) do has_mutant[path] = true end

@@ -20,7 +20,7 @@ end
 
 describe("the proof that a change needs", function()
     it("is none for the manual, the pages and most Lua code", function()
-        assert.equal("CI is enough.\n", needed_for("docs", "src/shop/page", "lua/features/charts"))
+        assert.equal("CI is enough.\n", needed_for("docs", "src/shop/page", "lua/features/waiting_list/queue.lua"))
     end)
 
     it("has the parts of every row that names a file", function()
@@ -37,6 +37,13 @@ describe("the proof that a change needs", function()
             local _, listed = process.run { "lua5.4", "tests/mutate.lua", "-l", path }
             assert.matches("undo-record-dropped", listed, 1, true)
             assert.not_matches("retired-freed-early", listed, 1, true)
+        end
+    end)
+
+    it("has the fuzzers for a module that one of them loads", function()
+        for _, path in ipairs { "lua/usher/csv.lua", "lua/shop/features/waiting_room/draw.lua",
+            "src/script/queries/search_match.c" } do
+            assert.is_true(set_of(needed_for(path)).fuzz, path)
         end
     end)
 
