@@ -101,7 +101,11 @@ async function holdSeats(purchase) {
 
 /** Starts a payment. Returns the checkout, or null if the hold has expired or has had too many attempts. */
 async function checkOut(purchase, name = pick(Object.keys(fakes))) {
-    const response = await post(`/x/${name}/pay`, { orders: [purchase.order], amount: purchase.price }, purchase.headers);
+    // The providers' refusals lower the pace, so a buyer may have to come back for a turn.
+    const response = await until(`${purchase.order} has its turn`, async () => {
+        const tried = await post(`/x/${name}/pay`, { orders: [purchase.order], amount: purchase.price }, purchase.headers);
+        return tried.body.reason === "payment_turn" ? sleep(tried.body.retry_ms, null) : tried;
+    });
     if (["EXPIRED", "LIMIT"].includes(response.body.code)) return null;
     if (response.body.code === "NOTFOUND") return checkOut(purchase, name); // This node has not seen the hold yet.
     const attempt = bodyOf(response), fake = fakes[name], payment = fake.find(attempt.url.split("/").pop());
