@@ -5,7 +5,7 @@
 
 proof_parts() { compgen -A function prove_ | sed 's/^prove_//; y/_/-/'; }
 # A spec declares its long form in a line such as `-- Long form: USHER_SEEDS=200`.
-long_forms() { git grep --untracked '^-- Long form: ' -- "*/${1:+$1/}*_spec.lua"; } # long_forms [FEATURE]
+long_forms() { git grep --untracked '^-- Long form: ' -- ":(glob)**/${1:-*}/*_spec.lua"; } # long_forms [FEATURE]
 generated_parts() { long_forms | sed 's|/[^/]*_spec\.lua:.*||; s|.*/|generated:|' | sort -u; }
 
 name_needed_proof() { lua5.4 .ci/needed-proof.lua <(generated_parts); } # Reads the names of files from its input.

@@ -64,6 +64,16 @@ describe("the proof that a change needs", function()
         end
     end)
 
+    it("runs each long form in exactly one part generated:FEATURE", function()
+        local function sorted(script)
+            return (select(2, process.run { "bash", "-c", (". .ci/proof.sh; %s | sort"):format(script) }))
+        end
+        local all = sorted "git grep --untracked '^-- Long form: ' -- '*_spec.lua'"
+        assert.matches("bill_model", all)
+        assert.equal(all, sorted "long_forms")
+        assert.equal(all, sorted "for part in $(generated_parts); do long_forms ${part#*:}; done")
+    end)
+
     it("has the sanitizers for every C file of the product", function()
         local folders = select(2, process.run { "git", "ls-files", "src/*.c" }):gsub("(src/[^/\n]*)[^\n]*", "%1")
         for folder in pairs(set_of(folders)) do
