@@ -1,6 +1,6 @@
 # Builds Usher. Each module is a static library that links only the modules below it.
 cmake_minimum_required(VERSION 3.25)
-project(usher VERSION 0.8.0 LANGUAGES C)
+project(usher VERSION 0.9.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)

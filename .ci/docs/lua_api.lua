@@ -17,7 +17,7 @@ guide, and `lua/policy/` contains complete examples. Scripts have a different AP
   Compare them with `==`. Reading an unknown field raises an error.
 - A policy can also use the [libraries](libraries.md) for amounts, cryptography, URLs, CSV, HTML and QR codes.
 - Some functions need a minimum *feature level*, a number that says which features all members of the cluster support.
-  The feature level is 1 for version 0.1.0, 2 for 0.2.0, and so on up to 8 for 0.8.0. See
+  The feature level is 1 for version 0.1.0, 2 for 0.2.0, and so on up to 9 for 0.9.0. See
   [Upgrade](../operate/upgrade.md).]]
 
 local RULES_INTRODUCTION = [[

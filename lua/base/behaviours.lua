@@ -88,7 +88,8 @@ end
 ---@return string?
 function M.problem(version, what)
     if KNOWN[version] then return nil end
-    return ('"%s": this is Usher 0.8, so upgrade it if the %s needs a later version'):format(version, what)
+    return ('"%s": this Usher knows versions up to "0.8", so declare that, or upgrade Usher if the %s needs more')
+        :format(version, what)
 end
 
 return M

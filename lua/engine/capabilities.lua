@@ -9,6 +9,7 @@ local LEVELS = {
     bundles_of_0_6 = 6, -- Policies and plugins that use what this version added. See previous_release.lua.
     bundles_of_0_7 = 7,
     bundles_of_0_8 = 8,
+    bundles_of_0_9 = 9,
     corrected_refunds = 8, -- An older node rejects a refund that undoes an entry.
     copied_undos = 8, -- An older node cannot read a copied ledger entry that names what it undoes.
     cluster_proof = 6, -- An older node does not respond to /page/proof/.
@@ -59,10 +60,10 @@ local LEVELS = {
 }
 
 --- The release that introduced each feature level.
-local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0", [8] = "0.8.0" }
+local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0", [8] = "0.8.0", [9] = "0.9.0" }
 
 --- The release that introduced the highest level.
-M.NEWEST_VERSION = VERSIONS[8]
+M.NEWEST_VERSION = VERSIONS[9]
 
 --- What to do about a refusal. The command also ends a hold of the level, which would outlast the upgrade.
 M.HINT = "upgrade every node, then run `feature-level raise`"

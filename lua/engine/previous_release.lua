@@ -7,6 +7,7 @@ local function older_plugins() return require "engine.releases.older_plugins" en
 
 --- The releases that a member may run, newest first. The cluster has no such member once it has the capability.
 local RELEASES = {
+    { capability = "bundles_of_0_9", check = function() return require "engine.releases.check_0_8" end },
     { capability = "bundles_of_0_8", check = function() return require "engine.releases.check_0_7" end },
     { capability = "bundles_of_0_7", check = function() return require "engine.releases.check_0_6" end },
     { capability = "bundles_of_0_6", check = function() return require "engine.releases.check_0_5" end },

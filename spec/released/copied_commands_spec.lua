@@ -33,11 +33,11 @@ local function deploy_copies_in_mixed_cluster()
         end
     end
     assert.is_true(#modules > 0)
-    local too_new = 'require "engine.releases.check_0_7"; return policy {}'
+    local too_new = 'require "engine.releases.check_0_8"; return policy {}'
     assert.matches("^CONFLICT .* on every node", select(2, c:call(NEW, "deploy-policy", too_new)))
 
     c:lead(OLD)
-    assert.matches("^BADARG .*engine.releases.check_0_7", select(2, c:call(OLD, "deploy-policy", too_new)))
+    assert.matches("^BADARG .*engine.releases.check_0_8", select(2, c:call(OLD, "deploy-policy", too_new)))
     c:must(OLD, "deploy-policy", bundle(accepted, table.concat(modules, ", ")))
     -- On a busy machine, loading so many commands can cost the leader its term.
     process.wait_for("the policy is active", 30, function() return c:call(NEW, "policies", "1") end)

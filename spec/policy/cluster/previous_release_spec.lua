@@ -24,11 +24,23 @@ local function install(head, body)
     return { "install-plugin", json.encode { ["plugin.lua"] = source }, "--yes" }
 end
 
+describe("a cluster that may have members of version 0.8.0", function()
+    for what, request in pairs {
+        ["the module engine.releases.check_0_8 in policy.lua"] = deploy('require "engine.releases.check_0_8"', ""),
+        ["tx:later in policy.lua"] = deploy("", running "return tx:later {}"),
+        ["tx:later in plugin.lua"] = install("", running "return tx:later {}"),
+        ["the copied command in policy.lua"] = deploy("", command 'since = "0.9.0", run = function() end'),
+    } do
+        it("waits with " .. what, function()
+            for level = 5, 8 do assert_waits(house_at(level), request, what, "0.9.0") end
+            house_at(9):grants(request)
+        end)
+    end
+end)
+
 describe("a cluster that may have members of version 0.7.0", function()
     for what, request in pairs {
         ["the module engine.releases.check_0_7 in policy.lua"] = deploy('require "engine.releases.check_0_7"', ""),
-        ["tx:later in policy.lua"] = deploy("", running "return tx:later {}"),
-        ["tx:later in plugin.lua"] = install("", running "return tx:later {}"),
         ["tx:key_at in plugin.lua"] = install("", running "tx:key_at 'a'"),
         ["'0.8' in usher"] = install("", 'usher = "0.8"'),
         ["the copied command in policy.lua"] = deploy("", command 'since = "0.8.0", run = function() end'),

@@ -33,7 +33,7 @@ end
 function M.run(status, req)
     local waiting, message, code, hint = usher.call("usher:outdated-plugins", { linearizable = true })
     if not waiting then return nil, message, code, hint end
-    local lack = not waiting[1] and capabilities.lack(status, "bundles_of_0_8", "updating the shipped plugins")
+    local lack = not waiting[1] and capabilities.lack(status, "bundles_of_0_9", "updating the shipped plugins")
     if lack then return nil, lack, "CONFLICT", capabilities.HINT end
     if waiting[1] and not req.yes then
         return nil, ("updating %s needs confirmation"):format(names_of(waiting)), "DENIED",

@@ -3,16 +3,16 @@ local test = require "usher.test"
 
 local function house_at(level) return test.house { rows = { "A: .." }, feature_level = level } end
 
-describe("a cluster that may have members of version 0.7.0", function()
+describe("a cluster that may have members of version 0.8.0", function()
     it("installs exactly those shipped plugins that have not changed since", function()
-        local house, released = house_at(7), require("engine.releases.names_0_7").shipped
+        local house, released = house_at(8), require("engine.releases.names_0_8").shipped
         for name, sha256 in pairs(released) do
             local has_changed = house:grants { "install-plugin", name, "--check" }.sha256 ~= sha256
             local _, failure = house:run { "install-plugin", name, "--yes", "--dry-run" }
             assert.equal(has_changed, (failure and failure.message)
-                == ("the shipped plugin %s needs version 0.8.0 on every node"):format(name), name)
+                == ("the shipped plugin %s needs version 0.9.0 on every node"):format(name), name)
         end
-        assert.equal("bundles_of_0_8", require("engine.previous_release").capability_of_shipped("mail", "changed"))
+        assert.equal("bundles_of_0_9", require("engine.previous_release").capability_of_shipped("mail", "changed"))
     end)
 end)
 
