@@ -349,6 +349,15 @@ static void extract_rounding(struct terms *old, const struct pairing *pairs,
     terms_extract_rounding(old, old_sequence);
 }
 
+void move_find_origins(lua_State *L, const struct move *m, uint32_t origins[ORDER_SEATS_MAX])
+{
+    struct terms old, new;
+    struct pairing pairs;
+    begin_move(L, m, &old, &new, &pairs);
+    memcpy(origins, pairs.old, new.count * sizeof *origins);
+    lua_pop(L, 2);
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
     uint32_t sequence[ORDER_SEATS_MAX];

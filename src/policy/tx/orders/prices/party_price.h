@@ -174,6 +174,9 @@ struct move {
     /* The old index of each ticket, or NULL to pair the tickets by their places and types. */
     const uint32_t *origins;
 };
+/* Sets the old index of each ticket in m->after, or UINT32_MAX for an added one, as the functions
+ * below pair them. It needs no prices. [-0, +0] */
+void move_find_origins(lua_State *L, const struct move *m, uint32_t origins[ORDER_SEATS_MAX]);
 /* Prices a customer's move of a booking. m->after and t->charges must have today's prices and
  * charges, which only the tickets that are moved or added get. Sets `t` to the order's new terms,
  * and leaves its memory on the stack. */
