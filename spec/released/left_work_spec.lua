@@ -1,4 +1,4 @@
---- This version goes on with what a release has left: an unfinished run, schedules, an applied folder and staging
+--- This version goes on with what a release has left: unfinished runs, schedules, an applied folder and staging
 --- copies. Each case judges the data by using it, so the way in which this version stores it may change.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
@@ -164,6 +164,43 @@ local function describe_schedules(release)
         start()
         await_schedules(c, "2026-01-18")
         assert_nights(c, { FIRST, "2026-01-17 missed 1" })
+    end)
+end
+
+--- It waits between the two writes of the order whose customer is stored under "stall".
+local CREDITING_JOB = [[usher "0.8"
+local script = require "usher.script"
+on_job("credit", function()
+    for order in script.units("credit", usher.each("orders", { event = "1" })) do
+        assert(usher.goodwill { order.id, order.price // 10, reason = "storm" })
+        while (usher.get "stall" or {}).value == order.customer do sleep "20ms" end
+        assert(usher.goodwill { order.id, order.price // 100, reason = "storm" })
+    end
+end, { schedule = "03:00" })]]
+
+local function describe_scheduled_run(release)
+    it("an unfinished scheduled run is resumed by its next attempt, and makes no write twice", function()
+        local script = cluster.directory() .. "/credit.lua"
+        files.write(script, CREDITING_JOB)
+        local options = { profile = ("scripts = { %q }"):format(script) }
+        local c, seen = recordings.upgraded(release, "scheduled-run", options, function(old)
+            for _, event in ipairs { "1", "2" } do old:must(1, "add-event", event, "A 1-9", "--currency", "EUR") end
+            for seat, customer in ipairs { "ann", "bob", "cid" } do
+                old:must(1, "book", "1", customer, "A" .. seat, "--set-price", "1000", "--method", "cash")
+            end
+            old:must(1, "set", "stall", "bob")
+            old:must(1, "enqueue", "credit")
+            process.wait_for("the run waits", 60, function() return prices(old).bob == 900, old:logs() end)
+            return prices(old)
+        end)
+        finally(function() c:close() end)
+        assert.same({ ann = 890, bob = 900, cid = 1000 }, seen)
+        c:must(1, "set", "stall", "nobody")
+        c.pass(HOUR) -- The interrupted attempt may have to expire first.
+        process.wait_for("the run ends", 60, function() return c:must(1, "runs")[1].outcome == "finished", c:logs() end)
+        local rows = c:must(1, "runs")
+        assert.same({ 1, 6 }, { #rows, rows[1].writes })
+        assert.same({ ann = 890, bob = 890, cid = 890 }, prices(c))
     end)
 end
 
@@ -354,6 +391,7 @@ for _, release in ipairs(releases.since(7)) do
     describe("of version " .. release.version .. ",", function()
         describe_run(release)
         describe("a schedule", function() describe_schedules(release) end)
+        if release.feature_level >= 8 then describe_scheduled_run(release) end
         describe_applied_folder(release)
         describe("a staging copy", function() describe_copies(release) end)
     end)

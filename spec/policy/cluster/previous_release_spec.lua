@@ -29,6 +29,7 @@ describe("a cluster that may have members of version 0.8.0", function()
         ["the module engine.releases.check_0_8 in policy.lua"] = deploy('require "engine.releases.check_0_8"', ""),
         ["tx:later in policy.lua"] = deploy("", running "return tx:later {}"),
         ["tx:later in plugin.lua"] = install("", running "return tx:later {}"),
+        ["tx:key_at in plugin.lua"] = install("", running "tx:key_at 'a'"),
         ["the copied command in policy.lua"] = deploy("", command 'since = "0.9.0", run = function() end'),
     } do
         it("waits with " .. what, function()
@@ -41,7 +42,6 @@ end)
 describe("a cluster that may have members of version 0.7.0", function()
     for what, request in pairs {
         ["the module engine.releases.check_0_7 in policy.lua"] = deploy('require "engine.releases.check_0_7"', ""),
-        ["tx:key_at in plugin.lua"] = install("", running "tx:key_at 'a'"),
         ["'0.8' in usher"] = install("", 'usher = "0.8"'),
         ["the copied command in policy.lua"] = deploy("", command 'since = "0.8.0", run = function() end'),
     } do
