@@ -192,8 +192,8 @@ struct opening {
  * segments (o->numbers) are sorted in ascending order. */
 int opening_list(struct opening *o);
 /* Verifies the newest snapshot, and returns ERR_CORRUPT if entries are missing between the snapshot
- * and the log. Sets *restart if the whole log must be discarded, because it ends before the
- * snapshot's last entry or has a different term for that entry. */
+ * and the log, or before the mark's commit index. Sets *restart if the whole log must be discarded,
+ * because it ends before the snapshot's last entry or has a different term for that entry. */
 int opening_check_snapshot(struct opening *o, bool *restart);
 /* Opens the data directory's lock file with `flags` and locks it. Returns ERR_CONFLICT if a running
  * node holds the lock. */

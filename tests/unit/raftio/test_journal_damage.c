@@ -3,6 +3,8 @@
  * and missing or truncated files. The simulated disk makes these exhaustive checks fast enough. */
 #include "unit/raftio/damage_fixture.h"
 
+#include "raftio/journal/journal_impl.h"
+
 /* ---- Torn writes ---- */
 
 /* If only the first k bytes of the last record reached the disk, for any k, the record is dropped
@@ -305,6 +307,37 @@ static void test_detects_truncated_log(void **state)
     }
 }
 
+/* While the log is busy, only the mark's commit index advances. */
+static void test_detects_log_that_ends_before_noted_commit(void **state)
+{
+    struct fixture *f = *state;
+    struct error e;
+    damage_open(f);
+    damage_append(f, 1, 6, 1);
+    size_t kept = SEGMENT_HEADER_BYTES;
+    for (uint64_t i = 1; i < 5; i++) {
+        char text[64];
+        kept += record_bytes(entry_text(text, i, 1));
+    }
+    journal_note_commit(f->j, 5);
+    journal_set_vote(f->j, 1, 0, NULL, NULL);
+    journal_start_tick(f->j);
+    sim_run(f->sim, 100);
+    take_image(f);
+    damage_close(f);
+    restore(f);
+    damage_open(f);
+    damage_close(f);
+    restore(f);
+    clear_from(f, "log-0000000000000001", kept);
+    assert_int_equal(try_open(f, &e), ERR_CORRUPT);
+    assert_non_null(strstr(e.message, "the log ends at entry 4"));
+    struct journal_inspection inspection;
+    assert_int_equal(journal_inspect(f->env, DIR_NAME, &inspection, &e), 0);
+    assert_int_equal(inspection.damage_count, 1);
+    journal_inspection_free(&inspection);
+}
+
 /* Truncating the last segment anywhere after its last record loses nothing. The log continues, even
  * if no space is left for the seal record. */
 static void test_allows_truncation_after_last_record(void **state)
@@ -386,6 +419,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_allows_gap_covered_by_snapshot, damage_setup,
                                         damage_teardown),
         cmocka_unit_test_setup_teardown(test_detects_truncated_log, damage_setup, damage_teardown),
+        cmocka_unit_test_setup_teardown(test_detects_log_that_ends_before_noted_commit,
+                                        damage_setup, damage_teardown),
         cmocka_unit_test_setup_teardown(test_allows_truncation_after_last_record, damage_setup,
                                         damage_teardown),
         cmocka_unit_test_setup_teardown(test_detects_missing_files, damage_setup, damage_teardown),

@@ -233,7 +233,7 @@ static int create_files(struct opening *o)
 
 /* ---- Matching the log with the snapshot ---- */
 
-int opening_check_snapshot(struct opening *o, bool *restart)
+static int match_snapshot(struct opening *o, bool *restart)
 {
     const struct journal_recovery *rec = o->rec;
     const struct replay *r = &o->replay;
@@ -260,6 +260,21 @@ int opening_check_snapshot(struct opening *o, bool *restart)
         *restart = term != rec->snapshot_term;
     }
     return 0;
+}
+
+int opening_check_snapshot(struct opening *o, bool *restart)
+{
+    int rc = match_snapshot(o, restart);
+    /* The mark's position stands still while the log is busy, but its commit index advances. */
+    const uint64_t commit = o->j->slots.current_mark.b;
+    const uint64_t last = *restart ? o->rec->snapshot_index : o->replay.next_index - 1;
+    if (rc == 0 && last < commit) {
+        return journal_corrupt(o->e, o->j->dir, 0,
+                               "the log ends at entry %" PRIu64 ", but it was stored and committed "
+                               "up to entry %" PRIu64,
+                               last, commit);
+    }
+    return rc;
 }
 
 /* Durably discards all log entries, so that the log continues after the snapshot. */
