@@ -48,7 +48,12 @@ struct driver_state {
     /* Counters for the writes of the term and vote to disk: how many have started, and how many
      * have completed. */
     uint64_t votes_started, votes_durable;
+    uint64_t vote_began_ms; /* Since when the two counters differ, if they do. */
     QUEUE(struct outbound) outbox;
+
+    /* election_wait.c */
+    uint64_t asked_term, asked_votes_ms; /* This node's last request for votes, and when it left. */
+    uint64_t vote_delay_ms; /* The longest that a vote has taken since there was a leader. */
 
     /* pacing.c */
     struct env_timer *pace_timer;
@@ -110,6 +115,19 @@ void send_message(struct cluster *c, struct raft_message *m, bool stale);
 void send_on_rejection(const struct cluster *c, struct cluster_peer *p);
 /* Returns the size of the log entries that `a` refers to. */
 size_t entries_bytes(const struct cluster *c, const struct raft_append_entries *a);
+
+/* ---- Elections on slow disks (election_wait.c) ----------------------------------------------- */
+
+/* Returns when a follower or a candidate should get its next RAFT_TIMEOUT event. */
+uint64_t election_deadline_ms(const struct cluster *c);
+/* Returns true if this node has been storing its term and vote for more than a heartbeat. */
+bool election_vote_is_late(const struct cluster *c);
+/* Call it when the last pending term and vote have reached the disk. */
+void election_on_vote_stored(struct cluster *c);
+/* Call it for each response to a request for a vote, also one that comes too late. */
+void election_on_vote(struct cluster *c, const struct raft_request_vote_result *vote);
+/* Call it on contact with a leader, and when this node stops leading. */
+void election_forget_delay(struct cluster *c);
 
 /* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
 

@@ -80,6 +80,9 @@ static void state_changed(struct cluster *c)
     struct driver_state *state = c->driver_state;
     bool was_leader = state->state_seen == RAFT_LEADER,
          new_term = state->term_seen != c->raft.current_term;
+    if (was_leader) {
+        election_forget_delay(c);
+    }
     state->state_seen = c->raft.state;
     state->term_seen = c->raft.current_term;
     c->run_again = true;

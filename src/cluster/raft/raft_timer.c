@@ -10,10 +10,13 @@
  * follower unreachable before it had time to respond (workaround 9 in docs/internals/raft.md). */
 static uint64_t timeout_at(const struct cluster *c)
 {
+    if (c->raft.state != RAFT_LEADER) {
+        return election_deadline_ms(c);
+    }
     uint64_t at = raft_timeout(&c->raft);
     /* leader_timeout_ms is the time of the previous RAFT_TIMEOUT event on this leader. */
     uint64_t earliest = c->driver_state->leader_timeout_ms + c->heartbeat_ms;
-    return c->raft.state == RAFT_LEADER && at < earliest ? earliest : at;
+    return at < earliest ? earliest : at;
 }
 
 void timer_arm(struct cluster *c)
