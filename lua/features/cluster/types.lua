@@ -135,6 +135,7 @@ object("QuorumForecast", "A forecast of whether the cluster has enough voters to
     VOTERS, REACHABLE_VOTERS, QUORUM,
     { "may_fail", "integer", "How many more voters may fail before writes stop." },
     { "serves", "boolean", "Whether the cluster accepts writes." },
+    { "why?", "string", "The node, disk or link that keeps it from doing so." },
 })
 
 object("LeaderTransfer", "The result of a leadership transfer.", {

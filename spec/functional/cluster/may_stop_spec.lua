@@ -108,6 +108,18 @@ describe("`health` among three nodes", function()
         assert.matches(c.nodes[2].address, h.why, 1, true)
     end)
 
+    it("agrees with `remove-node`, its dry run and `drain`", function()
+        c:faults(2, "delay 8000 log-\n")
+        local after = c:must(3, "remove-node", c.nodes[3].address, "--dry-run")[2]
+        assert.is_false(after.serves)
+        assert.matches(c.nodes[2].address, after.why, 1, true)
+        assert.matches("^CONFLICT the cluster would stop",
+            (select(2, c:json(3, "remove-node", c.nodes[3].address, "--yes"))))
+        assert.is_true(c:must(3, "remove-node", c.nodes[2].address, "--dry-run")[2].serves)
+        assert.matches("Warning: the others cannot sell", c:must(3, "drain", "--yes").message)
+        c:must(3, "drain", "off", "--yes")
+    end)
+
     it("fails if two disks are full", function()
         for i = 1, 2 do c:faults(i, "space 1000 /\n") end
         process.wait_for("the failure", 30, function() return (select(2, health(3)) or ""):find "^NOSPACE .*full" end)

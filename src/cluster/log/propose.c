@@ -158,8 +158,7 @@ static bool majority_has_space(const struct cluster *c)
 
 /* Returns 0 if this node can open a new batch of transactions. The node must pass check_ready() and
  * must not be transferring leadership. There must be fewer than PIPELINE_ENTRIES_MAX uncommitted
- * entries. The leader's disk must keep up with the writes, and the leader and a majority of the
- * voters must have disk space. */
+ * entries, and the leader's disk must keep up with the writes. */
 static int check_can_open(struct cluster *c, struct error *e)
 {
     int rv = check_ready(c, e);
@@ -177,9 +176,14 @@ static int check_can_open(struct cluster *c, struct error *e)
         return error_set(e, ERR_BUSY, "%d MiB are waiting to be written to the leader's disk",
                          UNSTORED_BYTES_MAX / (1024 * 1024));
     }
+    return 0;
+}
+
+/* Commands are rejected while a little disk space is still left. That reserve is for Raft's own
+ * entries and the cluster's records, so that the members can still be changed. */
+static int check_space(const struct cluster *c, struct error *e)
+{
     if (!journal_has_space(c->journal)) {
-        /* Requests are rejected while a little disk space is still left, so that Raft and
-         * membership changes can still write their entries. */
         error_set(e, ERR_NOSPACE, "the leader's disk is full");
         error_hint(e, "reads still work; free some disk space, and writes resume automatically");
         return ERR_NOSPACE;
@@ -200,6 +204,7 @@ static int check_can_open(struct cluster *c, struct error *e)
 static int check_can_run_commands(struct cluster *c, struct error *e)
 {
     int rv = check_can_open(c, e);
+    rv = rv != 0 ? rv : check_space(c, e);
     if (rv == 0 && cluster_feature_level(c) < FEATURE_LEVEL_MIN) {
         rv = level_hold_check(c, e);
         return rv != 0

@@ -20,23 +20,6 @@
 #include "cluster/log/cluster_log.h"
 #include "cluster/raft/driver.h"
 
-unsigned conf_reachable(const struct cluster *c, uint64_t without_id)
-{
-    unsigned n = 0;
-    for (unsigned i = 0; i < c->raft.configuration.n; i++) {
-        const struct raft_server *s = &c->raft.configuration.servers[i];
-        if (s->role != RAFT_VOTER || s->id == without_id) {
-            continue;
-        }
-        const struct cluster_peer *p = peer_find(c, s->address);
-        /* A different node may now run at the member's address, so also compare the ID of the
-         * connected node (link_id). */
-        bool reachable = s->id == c->raft.id || (p != NULL && p->up && p->link_id == s->id);
-        n += reachable ? 1 : 0;
-    }
-    return n;
-}
-
 /* Encodes into *out a copy of the newest Raft configuration in which the node `node_id` has the
  * role `role`. The node is added with `address` if it is not a member yet. It is left out if `role`
  * is CONF_ROLE_REMOVED, which is negative. Returns 0 or a libraft error code. */

@@ -20,7 +20,8 @@
  * Invariants:
  * MR1: No configuration is submitted before the record that requests it is committed and applied.
  * MR2: Nothing is submitted while a configuration is uncommitted or leadership is being
- *      transferred. */
+ *      transferred.
+ * MR3: Unless the change is forced, the voters change only while quorum_permits() that. */
 #define LOG_MODULE "member"
 
 #include "cluster/members/members.h"
@@ -33,6 +34,7 @@
 #include "cluster/core/core.h"
 #include "cluster/log/cluster_log.h"
 #include "cluster/members/members_state.h"
+#include "cluster/quorum.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 
 uint64_t member_time(const struct cluster *c)
@@ -69,13 +71,40 @@ static bool get_match_index(const struct cluster *c, uint64_t node_id, uint64_t 
     return rv == 0;
 }
 
+/* Returns whether the voter `added` may be promoted or the member `removed` may be removed now. One
+ * of the two is NULL. The leader has checked the request, but a learner's faults show only later,
+ * and a member may have failed since. */
+static bool step_is_permitted(struct cluster *c, const struct member_op *op, const char *added,
+                              const char *removed)
+{
+    struct members_state *state = c->members_state;
+    if (state->judged_id != op->id) { /* A fixed goal, because followers lag under load. */
+        state->judged_id = op->id;
+        state->judged_index = c->commit;
+    }
+    const struct quorum_question question = { .added = added,
+                                              .removed = removed,
+                                              .stored_index = state->judged_index };
+    struct quorum_answer answer;
+    const bool is_permitted = op->force || quorum_permits(c, &question, &answer);
+    (void)snprintf(state->obstacle, sizeof state->obstacle, "%s", is_permitted ? "" : answer.why);
+    return is_permitted;
+}
+
+/* Returns why the last step of `op` had to wait, or NULL. */
+static const char *obstacle_of(const struct cluster *c, const struct member_op *op)
+{
+    const struct members_state *state = c->members_state;
+    return state->judged_id == op->id && state->obstacle[0] != '\0' ? state->obstacle : NULL;
+}
+
 /* ---- Recording results ----------------------------------------------------------------------- */
 
 /* Proposes a log entry that stores `op`, the state of the membership change. If no entry can be
  * proposed, asks member_run() to try again. */
 static void save_record(struct cluster *c, const struct member_op *op)
 {
-    if (member_save(c, op) != 0) {
+    if (member_save(c, op, NULL) != 0) {
         c->members_state->due = true; /* No entry can be proposed now, so try again later. */
     }
 }
@@ -85,14 +114,7 @@ static void save_record(struct cluster *c, const struct member_op *op)
 static void end_operation(struct cluster *c, struct member_op *op,
                           const struct member_result *result)
 {
-    memmove(op->results + 1, op->results, (MEMBER_RESULTS_KEPT - 1) * sizeof op->results[0]);
-    op->results[0] = *result;
-    op->results[0].id = op->id;
-    op->step = MEMBER_IDLE;
-    op->kind = CHANGE_NONE;
-    op->id = op->deadline_ms = op->node_id = op->old_id = 0;
-    op->address[0] = op->old[0] = '\0';
-    memset(&op->now, 0, sizeof op->now); /* Clear the pending result of a failed change. */
+    member_end(op, result);
     save_record(c, op);
 }
 
@@ -125,9 +147,15 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
     if (op->kind == CHANGE_REPLACE && member_by_id(c, op->old_id) == NULL) {
         /* The old member has already been removed, as happens when both have the same address. */
         set_result(result, MEMBER_HALF_DONE,
-                   "the old identity was removed, but the new node did not catch up in time; %u "
-                   "voters are left: run add-node %.80s",
+                   "the old identity was removed, but the new node %s; %u voters are left: run "
+                   "add-node %.80s",
+                   obstacle_of(c, op) != NULL ? "would stop the cluster"
+                                              : "did not catch up in time",
                    voters_count(c), op->address);
+    } else if (obstacle_of(c, op) != NULL) {
+        set_result(result, MEMBER_FAILED,
+                   "%s was dropped again, because the cluster would stop (%s)", op->address,
+                   obstacle_of(c, op));
     } else {
         set_result(result, MEMBER_FAILED,
                    "%s did not catch up in time and was dropped again; the voters are as they were",
@@ -146,6 +174,9 @@ static void set_removal_timeout_result(const struct cluster *c, const struct mem
         set_result(result, MEMBER_HALF_DONE,
                    "the new node is a voter, but %s could not be removed in time: run remove-node",
                    op->old);
+    } else if (obstacle_of(c, op) != NULL) {
+        set_result(result, MEMBER_FAILED, "%s was not removed, because the cluster would stop (%s)",
+                   op->old, obstacle_of(c, op));
     } else {
         set_result(result, MEMBER_FAILED,
                    "%s could not be removed in time; the voters are as they were", op->old);
@@ -205,7 +236,7 @@ static bool step_add(struct cluster *c, struct member_op *op)
                 bootstrap_send_hello(c, p, /*want_reply=*/false);
             }
         }
-    } else if (learner_has_caught_up(c, op)) {
+    } else if (learner_has_caught_up(c, op) && step_is_permitted(c, op, op->address, NULL)) {
         (void)conf_submit(c, op->node_id, op->address, RAFT_VOTER);
     }
     return false;
@@ -229,6 +260,8 @@ static bool step_remove(struct cluster *c, struct member_op *op)
         set_result(&result, MEMBER_FAILED,
                    "%s is the last voter and can never be removed; nothing was changed", op->old);
         end_operation(c, op, &result);
+    } else if (s->role == RAFT_VOTER && !step_is_permitted(c, op, NULL, op->old)) {
+        return false;
     } else if (s->id == c->raft.id) {
         if (transfer_can_start(c)) {
             cluster_transfer(c, "", NULL, NULL);
@@ -377,6 +410,9 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
         if (p != NULL && !p->up) {
             (void)snprintf(st->text, sizeof st->text, "%s cannot be reached now", op->address);
         }
+    }
+    if (op->step == MEMBER_RUNNING && obstacle_of(c, op) != NULL) {
+        (void)snprintf(st->text, sizeof st->text, "%s", obstacle_of(c, op));
     }
     /* An addition removes no member, so its last stage is the promotion to voter. */
     if (op->kind == CHANGE_ADD && new_is_voter) {

@@ -67,6 +67,9 @@ static void encode_record(const struct member_op *op, struct buf *b)
     for (unsigned i = 0; i < result_count; i++) {
         put_result(b, &op->results[i]);
     }
+    if (op->force) { /* Versions before 0.9.0 ignore this byte. */
+        buf_put_u8(b, 1);
+    }
 }
 
 /* Decodes the membership record. Returns false if it is malformed or has an unknown version. */
@@ -88,6 +91,7 @@ static bool decode_record(struct span bytes, struct member_op *op)
     for (unsigned i = 0; i < result_count && i < MEMBER_RESULTS_KEPT; i++) {
         get_result(&r, &op->results[i]);
     }
+    op->force = reader_left(&r) > 0 && reader_u8(&r) != 0;
     /* The valid kinds in a record are CHANGE_NONE, CHANGE_ADD, CHANGE_REMOVE and CHANGE_REPLACE,
      * which are the first values of their enum. */
     return !r.failed && version == RECORD_VERSION && result_count <= MEMBER_RESULTS_KEPT &&
@@ -113,15 +117,29 @@ const struct member_result *member_result_of(const struct member_op *op, uint64_
     return NULL;
 }
 
-int member_save(struct cluster *c, const struct member_op *op)
+void member_end(struct member_op *op, const struct member_result *result)
 {
-    struct error e = { 0 };
+    memmove(op->results + 1, op->results, (MEMBER_RESULTS_KEPT - 1) * sizeof op->results[0]);
+    op->results[0] = *result;
+    op->results[0].id = op->id;
+    op->step = MEMBER_IDLE;
+    op->kind = CHANGE_NONE;
+    op->force = false;
+    op->id = op->deadline_ms = op->node_id = op->old_id = 0;
+    op->address[0] = op->old[0] = '\0';
+    memset(&op->now, 0, sizeof op->now); /* Clear the pending result of a failed change. */
+}
+
+int member_save(struct cluster *c, const struct member_op *op, struct error *e)
+{
+    struct error ignored = { 0 };
+    e = e != NULL ? e : &ignored;
     struct buf bytes = BUF_INIT;
     encode_record(op, &bytes);
     int rv = bytes.failed
-                 ? ERR_NOMEM
+                 ? error_set(e, ERR_NOMEM, "out of memory")
                  : record_save(c, RECORD_NAME, span_make((const char *)bytes.data, bytes.len),
-                               &c->members_state->record_index, &e);
+                               &c->members_state->record_index, e);
     buf_free(&bytes);
     return rv;
 }

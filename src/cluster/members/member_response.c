@@ -1,11 +1,12 @@
 /* Computes the leader's response to a request that starts or polls a membership change.
  *
- * The response depends only on the Raft configuration, on which nodes are reachable, and on the
- * membership record (a replicated value that holds the running change and recent results). Nothing
- * else is remembered between polls, so a new leader gives the same response.
+ * The response depends on the Raft configuration, on the members' health, and on the membership
+ * record (a replicated value that holds the running change and recent results), so a new leader
+ * gives the same response.
  *
  * - For a change that is in the record, the response is its progress or its result.
- * - If another change is running, the requester must wait.
+ * - If another change is running, the requester must wait. That change is canceled if its own
+ *   requester has gone, or if the request removes its learner.
  * - A new change is validated, and any new node is contacted. The change starts when it is written
  *   to the Raft log.
  *
@@ -24,8 +25,11 @@
 #include "cluster/core/core.h"
 #include "cluster/log/cluster_log.h"
 #include "cluster/members/members.h"
+#include "cluster/quorum.h"
 
 #define COMMAND_BYTES (2 * ADDRESS_BYTES_MAX + 32)
+/* A requester polls ten times a second. After this long, it is gone or cut off from the leader. */
+#define ABANDONED_MS  5000
 
 void change_fail(struct cluster_change_state *st, int code, const char *hint, const char *fmt, ...)
 {
@@ -94,14 +98,11 @@ static bool report_known_change(struct cluster *c, const struct member_op *op, u
 
 /* ---- Checks -------------------------------------------------------------------------- */
 
-/* Checks that the server `leaving` can be removed. It must not be the last voter. Unless `force` is
- * true, a majority of the remaining voters must also be reachable. Returns 0, or an error code that
- * `st` explains. */
-static int check_quorum(struct cluster *c, const struct raft_server *leaving, bool force,
-                        struct cluster_change_state *st)
+/* Checks that `leaving` is not the last voter. Returns 0, or an error code that `st` explains. */
+static int check_not_last(struct cluster *c, const struct raft_server *leaving,
+                          struct cluster_change_state *st)
 {
-    /* `left` is the number of reachable voters that would remain. */
-    unsigned voters = voters_count(c), left = conf_reachable(c, leaving->id);
+    const unsigned voters = voters_count(c);
     if (leaving->role != RAFT_VOTER) {
         return 0;
     }
@@ -111,26 +112,34 @@ static int check_quorum(struct cluster *c, const struct raft_server *leaving, bo
                     leaving->address);
         return st->code;
     }
-    unsigned quorum = (voters - 1) / 2 + 1;
-    if (left < quorum && !force) {
-        change_fail(
-            st, ERR_CONFLICT,
-            "start the unreachable voters or remove them first; --force removes this node anyway",
-            "without %s there would be %u voters, with %u reachable and %u needed for a quorum, so "
-            "the cluster would stop; nothing was changed",
-            leaving->address, voters - 1, left, quorum);
-        return st->code;
-    }
     return 0;
+}
+
+/* Checks that the cluster can commit during and after the change `op`. Returns 0, or an error code
+ * that `st` explains. */
+static int check_quorum(struct cluster *c, const struct member_op *op,
+                        struct cluster_change_state *st)
+{
+    const struct quorum_question question = { .added = op->address[0] != '\0' ? op->address : NULL,
+                                              .removed = op->old[0] != '\0' ? op->old : NULL };
+    struct quorum_answer answer;
+    if (op->force || quorum_permits(c, &question, &answer)) {
+        return 0;
+    }
+    change_fail(st, ERR_CONFLICT, "correct that first; --force makes the change anyway",
+                "the cluster would stop, with %u voters of which %u must work together (%s); "
+                "nothing was changed",
+                answer.voters, answer.quorum, answer.why);
+    return st->code;
 }
 
 /* Returns 0 if a majority of the voters is reachable. Otherwise, fails the change and returns the
  * error code. */
 static int check_majority(struct cluster *c, struct cluster_change_state *st)
 {
-    unsigned quorum = voters_count(c) / 2 + 1;
-    /* No node has the ID 0, so no voter is left out of the count. */
-    if (conf_reachable(c, /*without_id=*/0) >= quorum) {
+    struct quorum_answer answer;
+    quorum_ask(c, &(struct quorum_question){ 0 }, &answer);
+    if (answer.reachable >= answer.quorum) {
         return 0;
     }
     change_fail(st, ERR_NOQUORUM, "start the nodes that `nodes` shows as unreachable",
@@ -197,9 +206,9 @@ static int check_add(struct cluster *c, const char *address, struct member_op *o
     return rv;
 }
 
-/* Checks that the member at `address` can be removed without losing the quorum, and stores its node
- * ID and address in `op`. */
-static int check_remove(struct cluster *c, const char *address, bool force, struct member_op *op,
+/* Checks that the member at `address` can be removed, and stores its node ID and address in
+ * `op`. */
+static int check_remove(struct cluster *c, const char *address, struct member_op *op,
                         struct cluster_change_state *st)
 {
     if (reject_if_not_member(c, address, st)) {
@@ -208,13 +217,13 @@ static int check_remove(struct cluster *c, const char *address, bool force, stru
     const struct raft_server *s = member_by_address(c, address);
     op->old_id = s->id;
     (void)snprintf(op->old, sizeof op->old, "%s", address);
-    return check_quorum(c, s, force, st);
+    return check_not_last(c, s, st);
 }
 
 /* Checks that the member at the address `old` can be replaced by the node at `new`, and stores both
  * node IDs and addresses in `op`. */
-static int check_replace(struct cluster *c, const char *old, const char *new, bool force,
-                         struct member_op *op, struct cluster_change_state *st)
+static int check_replace(struct cluster *c, const char *old, const char *new, struct member_op *op,
+                         struct cluster_change_state *st)
 {
     if (reject_if_not_member(c, old, st)) {
         return st->code;
@@ -227,8 +236,8 @@ static int check_replace(struct cluster *c, const char *old, const char *new, bo
         return check_add(c, new, op, st);
     }
     /* The new node has the old one's address, and two members cannot share an address. The old
-     * member is therefore removed first, which must leave a quorum. */
-    int rv = check_quorum(c, old_member, force, st);
+     * member is therefore removed first. */
+    int rv = check_not_last(c, old_member, st);
     (void)snprintf(op->address, sizeof op->address, "%s", new);
     return rv != 0 ? rv : candidate_check_replaced(c, old_member, &op->node_id, st);
 }
@@ -309,9 +318,11 @@ static void begin_operation(struct cluster *c, struct member_op *op,
     op->id = request->id;
     op->deadline_ms = member_time(c) + request->timeout_ms;
     memset(&op->now, 0, sizeof op->now); /* The change has no result yet. */
-    if (member_save(c, op) != 0) {
+    struct error e = { 0 };
+    if (member_save(c, op, &e) != 0) {
         /* Nothing was proposed. Go back one stage, so that the client's next poll tries again. */
-        st->stage = STAGE_REACHING;
+        st->stage = STAGE_WAITING;
+        (void)snprintf(st->text, sizeof st->text, "%s", e.message);
         return;
     }
     format_command(op, command, sizeof command);
@@ -328,17 +339,43 @@ static void report_other_change(const struct member_op *op, struct cluster_chang
     st->stage = STAGE_WAITING;
 }
 
-/* Cancels the running membership change if its ID is `id`. This starts reverting the steps that the
- * change has already made. */
-static void cancel_operation(struct cluster *c, struct member_op *op, uint64_t id)
+/* Starts reverting the steps that the running change has made. `why` becomes its result. */
+static void cancel_operation(struct cluster *c, struct member_op *op, const char *why)
 {
-    if (op->step == MEMBER_RUNNING && op->id == id) {
+    if (op->step == MEMBER_RUNNING) {
         op->step = MEMBER_UNDOING;
         /* op->now holds the result to report after the change has been reverted. */
-        op->now = (struct member_result){ .id = id, .failed = MEMBER_CANCELED };
-        (void)snprintf(op->now.text, sizeof op->now.text, "canceled");
-        (void)member_save(c, op);     /* If this fails, the requester repeats its cancellation. */
-        c->members_state->due = true; /* Have member_run() start reverting. */
+        op->now = (struct member_result){ .id = op->id, .failed = MEMBER_CANCELED };
+        (void)snprintf(op->now.text, sizeof op->now.text, "%s", why);
+        (void)member_save(c, op, NULL); /* If this fails, the next request repeats it. */
+        c->members_state->due = true;   /* Have member_run() start reverting. */
+    }
+}
+
+/* Returns how long the requester of the running change has not polled, as far as this leader has
+ * watched. `asker` is the ID in the request at hand. */
+static uint64_t requester_silent_ms(struct cluster *c, const struct member_op *op, uint64_t asker)
+{
+    struct members_state *state = c->members_state;
+    if (asker == op->id || state->heard_id != op->id || state->heard_term != c->raft.current_term) {
+        state->heard_ms = now_ms(c);
+        state->heard_id = op->id;
+        state->heard_term = c->raft.current_term;
+    }
+    return now_ms(c) - state->heard_ms;
+}
+
+/* Ends the running change in `op` if `request` removes the learner that it is adding. The removal
+ * undoes all that the change has done, so it takes the change's place in the same record. */
+static void give_way_to_removal(const struct cluster *c, struct member_op *op,
+                                const struct wire_change *request, const char *address)
+{
+    const struct raft_server *s = member_by_address(c, address);
+    if (request->kind == CHANGE_REMOVE && s != NULL && s->id == op->node_id &&
+        s->role != RAFT_VOTER) {
+        const struct member_result result = { .failed = MEMBER_CANCELED,
+                                              .text = "canceled by remove-node" };
+        member_end(op, &result);
     }
 }
 
@@ -349,8 +386,8 @@ static int check_change(struct cluster *c, const struct wire_change *request, co
 {
     switch (request->kind) {
     case CHANGE_ADD: return check_add(c, address, op, st);
-    case CHANGE_REMOVE: return check_remove(c, address, request->force, op, st);
-    case CHANGE_REPLACE: return check_replace(c, address, other, request->force, op, st);
+    case CHANGE_REMOVE: return check_remove(c, address, op, st);
+    case CHANGE_REPLACE: return check_replace(c, address, other, op, st);
     default: return ERR_BADARG;
     }
 }
@@ -371,7 +408,9 @@ void member_respond(struct cluster *c, const struct wire_change *request,
     (void)snprintf(other, sizeof other, "%.*s", (int)request->other.len, request->other.data);
     member_load(c, &op);
     if (request->cancel) {
-        cancel_operation(c, &op, request->id);
+        if (op.id == request->id) {
+            cancel_operation(c, &op, "canceled");
+        }
         return;
     }
     if (request->kind == CHANGE_PROBE) {
@@ -384,8 +423,13 @@ void member_respond(struct cluster *c, const struct wire_change *request,
         respond_to_transfer(c, address, st);
         return;
     }
+    const bool is_abandoned = requester_silent_ms(c, &op, request->id) >= ABANDONED_MS;
     if (report_known_change(c, &op, request->id, st)) {
         return;
+    }
+    give_way_to_removal(c, &op, request, address);
+    if (is_abandoned) {
+        cancel_operation(c, &op, "canceled for another change, because its requester was silent");
     }
     if (op.step != MEMBER_IDLE) {
         report_other_change(&op, st);
@@ -394,7 +438,9 @@ void member_respond(struct cluster *c, const struct wire_change *request,
     /* This is a new change. Clear the nodes that the previous change left in `op`. */
     op.node_id = op.old_id = 0;
     op.address[0] = op.old[0] = '\0';
-    if (check_majority(c, st) == 0 && check_change(c, request, address, other, &op, st) == 0) {
+    op.force = request->force;
+    if (check_majority(c, st) == 0 && check_change(c, request, address, other, &op, st) == 0 &&
+        check_quorum(c, &op, st) == 0) {
         begin_operation(c, &op, request, st);
     }
 }

@@ -88,6 +88,7 @@ enum member_failure {
 
 struct member_op {
     uint8_t kind, step;       /* An enum change_kind and an enum member_step. */
+    bool force;               /* The voters change even if they cannot commit afterward. */
     uint64_t id, deadline_ms; /* The deadline is in cluster time (see member_time()). */
     /* IDs of the node to add and of the node to remove. An ID is 0 if the change has no such
      * node. */
@@ -105,9 +106,11 @@ struct member_op {
  * zeroed, which means that no change is running. An invalid record counts as missing. */
 void member_load(const struct cluster *c, struct member_op *op);
 /* Proposes a log entry that saves `op`, the state of the membership change, in the store. Returns
- * 0, or the error that cluster_batch_open() returned. After ERR_BUSY, the caller should try again
- * later. */
-int member_save(struct cluster *c, const struct member_op *op);
+ * 0, or an error like those of cluster_batch_open(), after which the caller should try again later.
+ * `e` may be NULL. */
+int member_save(struct cluster *c, const struct member_op *op, struct error *e);
+/* Makes `op` idle, with `result` as the newest of its results. It does not save `op`. */
+void member_end(struct member_op *op, const struct member_result *result);
 /* Returns the recorded result of the change with this ID, or NULL if there is none. */
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id);
 
@@ -146,10 +149,6 @@ uint64_t member_time(const struct cluster *c);
 void member_mark_run(struct cluster *c);
 
 /* ---- Submitting and reporting configurations (member_configuration.c) ------------------------ */
-
-/* Returns the number of voters that this node can reach, including itself. The voter whose ID
- * equals `without_id` is not counted. */
-unsigned conf_reachable(const struct cluster *c, uint64_t without_id);
 
 #define CONF_ROLE_REMOVED (-1)
 /* Proposes a new Raft configuration in which the node `node_id` has the given role. `role` is a

@@ -55,6 +55,15 @@ struct members_state {
     /* The log index that the new node must reach next while it catches up, and the time at which
      * that goal was set. */
     uint64_t round_goal, round_began_ms;
+    /* The change whose steps were last judged, the entry that the voters must have stored for them,
+     * and why the last one must wait, or "". */
+    uint64_t judged_id, judged_index;
+    char obstacle[ERROR_MESSAGE_BYTES];
+
+    /* member_response.c */
+    /* When this leader last heard from the requester of the running change, or else first saw the
+     * change, with the change's ID and the term at that time. */
+    uint64_t heard_ms, heard_id, heard_term;
 };
 
 /* ---- The leader's response to a change request (member_response.c) --------------------------- */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/core/feature.h"
+#include "cluster/quorum.h"
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 #include "script/fingerprints.h"
@@ -23,7 +24,7 @@ static int node_change_id(lua_State *L)
 
 /* Implements node.change(id, kind, address, other, timeout_ms, force), which starts a change of the
  * cluster's membership. `address` is the affected node, and `other` is the new node for the kind
- * "replace". `force` allows a change that leaves too few reachable voters.
+ * "replace". `force` allows a change that leaves voters that cannot commit.
  *
  * Returns the progress as a table. Repeat the call with the same `id` about ten times per second,
  * until the field `done` is true. After a failure, `code`, `text` and `hint` describe the error.
@@ -92,14 +93,10 @@ static void set_fingerprints(lua_State *L, const struct cluster_vitals *v)
     lua_setfield(L, -2, "settings");
 }
 
-/* Pushes a table with the last status report that a member has sent, or this node's of now. */
+/* Pushes a table with a member's status report. */
 static void push_vitals(lua_State *L, const struct cluster_member *m)
 {
-    struct cluster_vitals own;
-    const struct cluster_vitals *v = m->self ? &own : &m->vitals;
-    if (m->self) {
-        cluster_own_vitals(script_cluster(L), &own);
-    }
+    const struct cluster_vitals *v = &m->vitals;
     lua_createtable(L, 0, 27);
     script_set_integer(L, "age_ms", m->vitals_ms);
     script_set_string(L, "role", cluster_role_name((int)v->role));
@@ -117,6 +114,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "draining", v->draining != 0);
     script_set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
     script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
+    script_set_bool(L, "has_mismatch", v->mismatch_index != 0);
     script_set_bool(L, "lacks_file", v->lacks_file != 0);
     script_set_bool(L, "start_fails", v->start_fails != 0);
     if (v->members_hash != 0) {
@@ -165,21 +163,31 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_integer(L, "files_max", v->files_max);
 }
 
-/* Implements node.members(), which returns a list with everything that this node knows about each
- * member. If this node has been removed from the cluster, it lists the members that it last knew,
- * without itself. */
+/* Implements node.members([index]), which returns a list with everything that this node knows about
+ * each member. If this node has been removed from the cluster, it lists the members that it last
+ * knew, without itself. `fault` says why a member does not count toward a majority, and `lags` is
+ * true if the only reason is that it has not stored the entry `index`. */
 static int node_members(lua_State *L)
 {
+    const uint64_t index = (uint64_t)luaL_optinteger(L, 1, 0);
     struct cluster_status s;
     lua_Integer n = 0;
     cluster_status(script_cluster(L), &s);
     lua_createtable(L, (int)s.members_count, 0);
     for (size_t i = 0; i < s.members_count; i++) {
-        const struct cluster_member *m = &s.members[i];
+        struct cluster_member member = s.members[i], *m = &member;
         if (m->self && s.role == ROLE_REMOVED) {
             continue;
         }
-        lua_createtable(L, 0, 15);
+        if (m->self) {
+            cluster_own_vitals(script_cluster(L), &m->vitals);
+        }
+        lua_createtable(L, 0, 17);
+        const char *fault = quorum_member_fault(m, index);
+        if (fault != NULL) {
+            script_set_string(L, "fault", fault);
+            script_set_bool(L, "lags", quorum_member_fault(m, 0) == NULL);
+        }
         script_set_string(L, "address", m->address);
         script_set_hex(L, "id", m->node_id);
         script_set_bool(L, "voter", m->voter);
@@ -218,6 +226,60 @@ static int node_members(lua_State *L)
     return 1;
 }
 
+/* Returns the text in the field `key` of the first argument, or NULL. It stays on the stack. */
+static const char *address_field(lua_State *L, const char *key)
+{
+    lua_getfield(L, 1, key);
+    return luaL_optstring(L, -1, NULL);
+}
+
+/* Implements node.quorum { added =, removed =, stopped =, index = }, with the question and the
+ * answer of cluster/quorum.h. `stopped` is a set of addresses. For a change, the answer also has
+ * `refusal` if quorum_permits() is against it. */
+static int node_quorum(lua_State *L)
+{
+    struct cluster *c = script_cluster(L);
+    luaL_checktype(L, 1, LUA_TTABLE);
+    struct quorum_question question = { 0 };
+    question.added = address_field(L, "added");
+    question.removed = address_field(L, "removed");
+    lua_getfield(L, 1, "index");
+    question.stored_index = (uint64_t)luaL_optinteger(L, -1, 0);
+    if (lua_getfield(L, 1, "stopped") == LUA_TTABLE) {
+        struct cluster_status s;
+        cluster_status(c, &s);
+        for (size_t i = 0; i < s.members_count && i < CLUSTER_MEMBERS_MAX; i++) {
+            lua_pushstring(L, s.members[i].address);
+            lua_rawget(L, -2);
+            question.stopped |= (uint64_t)lua_toboolean(L, -1) << i;
+            lua_pop(L, 1);
+        }
+    }
+    struct quorum_answer answer;
+    quorum_ask(c, &question, &answer);
+    lua_createtable(L, 0, 7);
+    script_set_integer(L, "voters", answer.voters);
+    script_set_integer(L, "reachable", answer.reachable);
+    script_set_integer(L, "quorum", answer.quorum);
+    script_set_bool(L, "can_commit", answer.can_commit);
+    script_set_integer(L, "failures_left", answer.failures_left);
+    if (answer.why[0] != '\0') {
+        script_set_string(L, "why", answer.why);
+    }
+    const bool is_change = question.added != NULL || question.removed != NULL;
+    if (is_change && !quorum_permits(c, &question, &answer)) {
+        script_set_string(L, "refusal", answer.why);
+    }
+    return 1;
+}
+
+/* Implements node.meet(address) with quorum_meet(). */
+static int node_meet(lua_State *L)
+{
+    lua_pushboolean(L, quorum_meet(script_cluster(L), luaL_checkstring(L, 1)));
+    return 1;
+}
+
 /* Implements node.drain([on]): optionally turns draining on or off, and returns whether the node is
  * draining. */
 static int node_drain(lua_State *L)
@@ -243,6 +305,8 @@ void script_add_node_member(lua_State *L)
     static const luaL_Reg functions[] = { { "change_id", node_change_id },
                                           { "change", node_change },
                                           { "members", node_members },
+                                          { "quorum", node_quorum },
+                                          { "meet", node_meet },
                                           { "drain", node_drain },
                                           { "disk_problem", node_disk_problem },
                                           { "call_within", node_call_within },

@@ -1,6 +1,5 @@
 --- The checks of `doctor` for what the members report about themselves.
 local row = require("base.health").row
-local write_faults = require "features.cluster.node.write_faults"
 
 ---@type table<string, HealthCheck>
 local M = {}
@@ -34,7 +33,7 @@ function M.quorum(view)
             "start " .. names_of(unreachable) .. "; if they are lost for good, use `usher recover`, with --offsite if "
                 .. "you have a store; if they have moved, see \"Change addresses\" in docs/operate/cluster.md")
     end
-    may_fail = write_faults.failures_left(members)
+    may_fail = view.node.quorum {}.failures_left
     if #unreachable > 0 then
         return row("quorum", may_fail == 0 and "error" or "warn", ("%s: %d more may fail"):format(text, may_fail),
             ("start %s, or use remove-node, or replace-node if its disk was lost"):format(names_of(unreachable)),

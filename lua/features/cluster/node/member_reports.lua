@@ -10,17 +10,18 @@ local COMPARED = { "profile_hash", "users_hash", "limits_hash", "scripts_hash", 
 ---@param node table
 ---@param is_awaited fun(member: table, waited_ms: integer): any
 ---@param limit_ms? number
+---@param index? integer For node.members().
 ---@return table[]
-function M.await(node, is_awaited, limit_ms)
+function M.await(node, is_awaited, limit_ms, index)
     for waited_ms = 0, math.min(limit_ms or WAIT_MS, WAIT_MS), POLL_MS do
-        local members, waits = node.members(), false
+        local members, waits = node.members(index), false
         for _, member in ipairs(members) do
             waits = waits or member.reachable and not member.deaf and is_awaited(member, waited_ms)
         end
         if not waits then return members end
         sleep(POLL_MS / 1000)
     end
-    return node.members()
+    return node.members(index)
 end
 
 local function differ(ours, theirs)

@@ -1,18 +1,29 @@
---- Tells which members can store a write together, and so which ones may stop. Members are entries of node.members().
+--- Finds out what keeps members from storing writes or serving buyers. Members are entries of node.members(). Whether
+--- they can commit together is for node.quorum() to say.
+-- luacheck: read globals sleep
+local member_reports = require "features.cluster.node.member_reports"
 
 local M = {}
 
---- Returns why a reachable member does not count toward a write's majority, or nil.
----@param member table
----@param index? integer A committed entry that it should have stored by now.
----@return string?
-function M.of(member, index)
-    local vitals = member.vitals or { stored = 0 }
-    if vitals.disk_full then return "its disk is full" end
-    return member.reachable and (vitals.disk_hangs and "its disk is not responding"
-        or vitals.role == "quarantined" and "it is quarantined"
-        or member.deaf and "it does not receive this node's messages"
-        or index and (vitals.stored or index) < index and "it has not stored the latest entries") or nil
+--- Commits an empty log entry, and waits until each member has stored it or shows why it cannot. That also finds a
+--- disk that hangs while the cluster is idle.
+---@param node table
+---@param timeout_ms integer
+---@return { index: integer, ms: number }? entry With the time that its commit took.
+---@return string? message
+---@return string? code
+---@return string? hint
+function M.probe(node, timeout_ms)
+    local id = node.change_id()
+    local state = node.change(id, "probe", "", "", timeout_ms, false)
+    while not state.done do
+        sleep(0.02)
+        state = node.change(id, "probe", "", "", timeout_ms, false)
+    end
+    if state.code then return nil, state.text, state.code, state.hint end
+    member_reports.await(node, function(member) return member.vitals and member.vitals.waits or member.lags end,
+        timeout_ms, state.last)
+    return { index = state.last, ms = state.match / 1000 } -- For a probe, `match` holds microseconds.
 end
 
 --- Returns why a member cannot serve a buyer to the end although it stores writes, or nil.
@@ -45,50 +56,17 @@ function M.broken_links(members)
     return texts
 end
 
-local function without(members, is_unwanted)
-    local rest = {}
-    for _, member in ipairs(members) do rest[#rest + 1] = not is_unwanted(member) and member or nil end
-    return rest
-end
-
---- Returns whether `count` of the members all reach each other. Links through one member are not enough, because it
---- wins no election if its log is behind.
-local function has_group(members, count)
-    if #members < count or count == 0 then return count == 0 end
-    local first, rest = members[1], { table.unpack(members, 2) }
-    local linked = without(rest, function(member) return is_cut(first, member) end)
-    -- A member that lacks at most one link is in some largest group.
-    return has_group(linked, count - 1) or #linked < #rest - 1 and has_group(rest, count)
-end
-
-local function able_voters(members, index)
-    local voters = without(members, function(member) return not member.voter end)
-    return without(voters, function(member) return not member.reachable or M.of(member, index) end), #voters // 2 + 1
-end
-
---- Returns how many more voters may fail before writes stop, whichever they are.
----@param members table[]
----@param index? integer
----@return integer
-function M.failures_left(members, index)
-    local able, quorum = able_voters(members, index)
-    for count = #able, quorum + 1, -1 do
-        if has_group(able, count) then return count - quorum end
+--- Returns whether the others can write and serve buyers without the member at `address`.
+---@param node table
+---@param address string
+---@param index? integer A committed entry that they should have stored by now.
+---@return boolean
+function M.may_stop(node, address, index)
+    local stopped = { [address] = true }
+    for _, member in ipairs(node.members()) do
+        if M.of_standing(member) then stopped[member.address] = true end
     end
-    return 0
-end
-
---- Returns the addresses of the members of which one may stop.
----@param members table[]
----@param index? integer
----@return string[]
-function M.may_stop(members, index)
-    local addresses, able, quorum = {}, able_voters(members, index)
-    for _, stopped in ipairs(members) do
-        local rest = without(able, function(member) return member == stopped or M.of_standing(member) end)
-        addresses[#addresses + 1] = has_group(rest, quorum) and stopped.address or nil
-    end
-    return addresses
+    return node.quorum { stopped = stopped, index = index }.can_commit
 end
 
 return M

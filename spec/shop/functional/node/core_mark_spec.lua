@@ -87,17 +87,27 @@ describe("usher-core", function()
         assert.matches("^CONFLICT .* runs usher%-core", why)
     end)
 
-    it("adds its own kind, and stops once the full program is a voter", function()
+    it("adds its own kind, and the full program only by force, because that stops it", function()
         create(CORE)
         start(members.another(c), CORE)
         members.must(c, 1, "add-node", c.nodes[2].address)
         c:must(1, "book", "1", "ann", "A1")
         start(members.another(c), cluster.usher)
-        members.ask(c, 1, "add-node", c.nodes[3].address) -- The node may stop before it responds.
+        process.wait_for("the dry run objects", 30, function()
+            local after = members.must(c, 2, "add-node", c.nodes[3].address, "--dry-run")[2]
+            return not after.serves and after.why:find "runs usher%-core"
+        end)
+        for _, words in ipairs { { "add-node" }, { "replace-node", c.nodes[2].address } } do
+            words[#words + 1] = c.nodes[3].address
+            assert.matches("^CONFLICT the cluster would stop.* runs usher%-core",
+                (select(2, members.ask(c, 1, table.unpack(words)))))
+        end
+        c:must(1, "book", "1", "ann", "A2")
+        members.ask(c, 1, "add-node", c.nodes[3].address, "--force") -- The node may stop before it responds.
         assert_refuses(1)
         assert_refuses(2)
         restart(cluster.usher)
         c:ready()
-        assert.same({ A1 = "booked" }, c:must(3, "seats", "1", "--linearizable").taken)
+        assert.same({ A1 = "booked", A2 = "booked" }, c:must(3, "seats", "1", "--linearizable").taken)
     end)
 end)

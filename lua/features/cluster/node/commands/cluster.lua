@@ -1,6 +1,5 @@
 --- The commands that report the status of this node and of its cluster.
 local node = ...
-local member_reports = node.require "features.cluster.node.member_reports"
 local write_faults = node.require "features.cluster.node.write_faults"
 
 local INTERNAL_FIELDS = { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms",
@@ -46,21 +45,6 @@ local function overview()
     end
     return rows, { columns = { "address", "role", "reachable", "term", "applied", "behind", "version", "policy",
         "uptime_s", "age_ms" } }
-end
-
---- Commits an empty log entry. Returns its `index` and the `ms` that it took, or nil, message, code and hint.
-local function probe(timeout_ms)
-    local id = node.change_id()
-    while true do
-        -- The first call asks the leader to commit an empty log entry. Later calls with the same ID poll for the
-        -- result. The two "" arguments are node addresses, which are not needed here. The last argument is `force`.
-        local state = node.change(id, "probe", "", "", timeout_ms, false)
-        if state.done then
-            if state.code then return nil, state.text, state.code, state.hint end
-            return { index = state.last, ms = state.match / 1000 } -- Here, `match` holds microseconds.
-        end
-        sleep(0.02)
-    end
 end
 
 return {
@@ -140,42 +124,36 @@ return {
             CONFLICT = "A clone may sell the same seats, or the cluster has closed its events for that reason.",
             NOSPACE = "Too many disks are full or do not respond." },
         run = function(_, req)
-            local entry, message, code, hint = probe(req.timeout)
+            local entry, message, code, hint = write_faults.probe(node, req.timeout)
             if not entry then return nil, message, code, hint end
-            local members = member_reports.await(node, function(member)
-                return member.vitals and member.vitals.waits
-                    or not write_faults.of(member) and write_faults.of(member, entry.index)
-            end, req.timeout)
             -- The entry fits into the space that a full disk keeps for Raft.
             local disk_problem = node.disk_problem()
             if disk_problem then return nil, disk_problem, "NOSPACE", "`doctor` shows every disk" end
             local problem = node.require("features.backups.node.standing").contest()
                 or node.require("features.backups.node.rollback").problem(node)
             if problem then return nil, problem.message, problem.code, "`doctor` says what to do" end
-            local voters, reachable, latency, why = 0, 0, {}, write_faults.broken_links(members)
+            local members = node.members(entry.index)
+            local latency, may_stop, why = {}, json.list(), write_faults.broken_links(members)
             for _, member in ipairs(members) do
-                local v, fault = member.vitals, write_faults.of(member, entry.index) or write_faults.of_standing(member)
+                local v, fault = member.vitals, member.fault or write_faults.of_standing(member)
                 if fault then why[#why + 1] = member.address .. ": " .. fault end
                 local draining = member.reachable and v and v.draining
                 if member.self then draining = node.drain() end
                 if draining then why[#why + 1] = member.address .. ": it is draining" end
-                if member.voter then
-                    voters = voters + 1
-                    if member.reachable then
-                        reachable = reachable + 1
-                    else
-                        why[#why + 1] = ("%s: %s"):format(member.address, member.why)
-                    end
+                if member.voter and not member.reachable then
+                    why[#why + 1] = ("%s: %s"):format(member.address, member.why)
+                end
+                if write_faults.may_stop(node, member.address, entry.index) then
+                    may_stop[#may_stop + 1] = member.address
                 end
                 if member.rtt_us > 0 then latency[member.address] = member.rtt_us / 1000 end
             end
-            local quorum = voters // 2 + 1
+            local answer = node.quorum { index = entry.index }
             return {
                 status = #why == 0 and "ok" or "degraded", why = why[1] and table.concat(why, "; "),
                 leader = node.status().leader,
-                voters = voters, reachable = reachable, quorum = quorum, commit_ms = entry.ms,
-                failures_left = write_faults.failures_left(members, entry.index), latency_ms = latency,
-                may_stop = json.list(write_faults.may_stop(members, entry.index)),
+                voters = answer.voters, reachable = answer.reachable, quorum = answer.quorum, commit_ms = entry.ms,
+                failures_left = answer.failures_left, latency_ms = latency, may_stop = may_stop,
             }, { columns = { "status", "why", "leader", "voters", "reachable", "quorum", "failures_left", "may_stop" } }
         end,
     },

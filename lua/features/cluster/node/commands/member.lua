@@ -1,10 +1,12 @@
 --- The commands that add, remove and replace members. The leader does the work (src/cluster/members). These commands
 --- poll it, print the progress and return the result.
 local node = ...
+local write_faults = node.require "features.cluster.node.write_faults"
 
 local POLL = 0.1
 local NEW_STAGE_POLLS = 3 -- A new progress line is printed at most once in this many polls.
 local REPEAT_STAGE_POLLS = 50 -- An unchanged stage is printed again after this many polls.
+local PROBE_MS = 3000 -- Long enough for a member to report that its disk hangs.
 local COLUMNS = { columns = { "address", "old", "new", "change", "voters", "quorum", "message" } }
 
 --- Returns true if `text` has the form "host:port" or "[IPv6]:port". Otherwise returns nil and a message.
@@ -59,7 +61,9 @@ local function describe(state, address)
             percent(state.match, state.last), behind)
     end
     if stage == "promoting" then return address .. " is becoming a voter" end
+    if stage == "handing" and state.text ~= "" then return "waiting: " .. state.text end
     if stage == "handing" then return "transferring leadership first" end
+    if stage == "removing" and state.text ~= "" then return "waiting: " .. state.text end
     if stage == "removing" then return "removing it from the cluster" end
     if stage == "undoing" then return "timed out, undoing the change" end
     return nil
@@ -114,57 +118,47 @@ end
 
 -- ---- --dry-run -----------------------------------------------------------------------------
 
---- Returns a table row with the quorum and fault tolerance of a cluster that has `voters` voters, of which `reachable`
---- are reachable. `when` is the row's label, such as "before".
-local function quorum_row(when, voters, reachable)
-    local quorum = quorum_of(voters)
+--- Returns a row of the forecast from an answer of node.quorum().
+local function quorum_row(case, answer)
+    local why = answer.refusal or answer.why
     return {
-        case = when, voters = voters, reachable = reachable, quorum = quorum,
-        may_fail = math.max(0, reachable - quorum), serves = reachable >= quorum,
+        case = case, voters = answer.voters, reachable = answer.reachable, quorum = answer.quorum,
+        may_fail = answer.failures_left, serves = answer.can_commit and not answer.refusal, why = why,
     }
 end
 
---- Predicts the effect of a membership change on the quorum. The change adds `added` voters and removes `removed`
---- voters. `removed_reachable` is how many of the removed voters are reachable now. Returns three rows (before the
---- change, after it, and after one more node fails) and their column names. Returns nil, message, code and hint if no
---- voter would remain.
-local function forecast(added, removed, removed_reachable)
-    local voters, reachable = 0, 0
-    for _, member in ipairs(node.members()) do
-        if member.voter then
-            voters = voters + 1
-            if member.reachable then reachable = reachable + 1 end
-        end
+--- Predicts the effect of adding the node `added` and removing the member `removed`, of which one may be nil. Returns
+--- three rows (before the change, after it, and after one more node fails) and their column names. Returns nil,
+--- message, code and hint if no voter would remain.
+local function forecast(added, removed)
+    local index
+    if added then wait_until(function() return node.meet(added) end) end
+    if removed and node.status().leader ~= "" then
+        local entry = write_faults.probe(node, PROBE_MS)
+        index = entry and entry.index
     end
-    local voters_after, reachable_after = voters + added - removed, reachable + added - removed_reachable
-    if voters_after < 1 then
+    local after = quorum_row("after", node.quorum { added = added, removed = removed, index = index })
+    if after.voters < 1 then
         return nil, "the last voter cannot be removed; nothing was changed", "CONFLICT",
             "add another node first: add-node ADDR"
     end
-    return json.list {
-        quorum_row("before", voters, reachable),
-        quorum_row("after", voters_after, reachable_after),
-        quorum_row("after, and one more failure", voters_after, math.max(0, reachable_after - 1)),
-    }, { columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" } }
+    local after_failure = {
+        case = "after, and one more failure", voters = after.voters, reachable = math.max(0, after.reachable - 1),
+        quorum = after.quorum, may_fail = math.max(0, after.may_fail - 1), serves = after.serves and after.may_fail > 0,
+    }
+    local before = quorum_row("before", node.quorum { index = index })
+    local columns = { "case", "voters", "reachable", "quorum", "may_fail", "serves" }
+    if before.why or after.why then columns[#columns + 1] = "why" end
+    return json.list { before, after, after_failure }, { columns = columns }
 end
 
---- Prints how a membership change will affect the quorum. The change adds `added` voters and removes `removed` voters.
---- `removed_reachable` is how many of the removed voters are reachable now.
-local function print_forecast(ctx, added, removed, removed_reachable)
-    local cases = forecast(added, removed, removed_reachable)
+--- Prints the forecast in one line. Its probe also brings the leader's view of the disks up to date.
+local function print_forecast(ctx, added, removed)
+    local cases = forecast(added, removed)
     if not cases then return end
     local before, after, after_failure = cases[1], cases[2], cases[3]
     ctx:progress(("now %s; then %s; after one more failure it %s\n"):format(describe_quorum(before.voters),
         describe_quorum(after.voters), after_failure.serves and "still accepts writes" or "stops accepting writes"))
-end
-
---- Returns 1 if the member at `address` is a reachable voter, and 0 otherwise. The second result is the member. Returns
---- nil if no member has this address.
-local function count_if_reachable_voter(address)
-    for _, member in ipairs(node.members()) do
-        if member.address == address then return member.voter and member.reachable and 1 or 0, member end
-    end
-    return nil
 end
 
 --- Returns nil, message, code and hint for the error that `address` is not a cluster member.
@@ -185,6 +179,7 @@ local function complete_member()
 end
 
 local TIMEOUT_HELP = "how long to wait for the change"
+local FORCE = { "force", "bool", help = "proceed even if the cluster cannot accept writes afterward" }
 local DRY_RUN = { "dry-run", "bool", help = "only show the voters and the quorum before and after the change" }
 
 local add = command {
@@ -195,13 +190,13 @@ local add = command {
     description = [[Adds a node as a learner, waits until it has caught up, and then makes it a voter. The new node can
         be started before or after the command. If the timeout passes or you press Ctrl-C, the change is undone.]],
     args = { { "address", "node", means = "new_node", meta = "ADDR", help = "host:port of the new node" } },
-    options = { { "timeout", "duration", default = "60", help = TIMEOUT_HELP }, DRY_RUN },
+    options = { { "timeout", "duration", default = "60", help = TIMEOUT_HELP }, FORCE, DRY_RUN },
     errors = {
         BADARG = "An address is not of the form host:port.",
         NOTFOUND = "The new node could not be reached before the timeout.",
         NOAUTH = "The new node has a different secret.",
         LIMIT = "The new node did not catch up before the timeout.",
-        CONFLICT = "The node is already a member, or belongs to another cluster.",
+        CONFLICT = "The node is already a member, belongs to another cluster, or would stop this one.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
@@ -212,10 +207,10 @@ local add = command {
                 return nil, req.address .. " is already a member; nothing was changed", "CONFLICT",
                     ("if its data was lost, run replace-node %s %s"):format(req.address, req.address)
             end
-            return forecast(1, 0, 0)
+            return forecast(req.address, nil)
         end
-        if not role_of(req.address) then print_forecast(ctx, 1, 0, 0) end
-        local state, message, code, hint = run_change(ctx, "add", req.address, "", req.timeout, false)
+        if not role_of(req.address) then print_forecast(ctx, req.address, nil) end
+        local state, message, code, hint = run_change(ctx, "add", req.address, "", req.timeout, req.force)
         if not state then return nil, message, code, hint end
         wait_until(function() return role_of(req.address) == "voter" end)
         local voters = count_voters()
@@ -233,32 +228,33 @@ local remove = command {
     summary = "Remove a node from the cluster",
     example = "remove-node localhost:6003",
     description = [[Removes a member. If that member is the leader, it transfers leadership first. Afterwards, stop the
-        node and remove it from the profile. The last voter can never be removed.]],
+        node and remove it from the profile. The last voter can never be removed. Removing a learner cancels the
+        change that is adding it.]],
     args = {
         { "address", "node", meta = "ADDR", complete = complete_member,
             help = "the member's address, as listed by `nodes`" },
     },
     options = {
         { "timeout", "duration", default = "15", help = TIMEOUT_HELP },
-        { "force", "bool", help = "proceed even if too few reachable voters would remain" },
+        FORCE,
         DRY_RUN,
     },
     errors = {
         BADARG = "An address is not of the form host:port.",
         NOTFOUND = "The node is not a member.",
-        CONFLICT = "It is the last voter, or too few reachable voters would remain.",
+        CONFLICT = "It is the last voter, or the remaining voters could not accept writes.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
         local ok, wrong = check_address(req.address)
         if not ok then return nil, wrong, "BADARG" end
-        local reachable, member = count_if_reachable_voter(req.address)
+        local role = role_of(req.address)
         if req.dry_run then
-            if not member then return not_a_member_error(req.address) end
-            return forecast(0, member.voter and 1 or 0, reachable)
+            if not role then return not_a_member_error(req.address) end
+            return forecast(nil, req.address)
         end
         local before = count_voters()
-        if member then print_forecast(ctx, 0, member.voter and 1 or 0, reachable) end
+        if role then print_forecast(ctx, nil, req.address) end
         local state, message, code, hint = run_change(ctx, "remove", req.address, "", req.timeout, req.force)
         if not state then return nil, message, code, hint end
         wait_until(function() return node.status().role == "removed" or role_of(req.address) == nil end)
@@ -285,7 +281,7 @@ local replace = command {
     },
     options = {
         { "timeout", "duration", default = "75", help = TIMEOUT_HELP },
-        { "force", "bool", help = "proceed even if too few reachable voters would remain" },
+        FORCE,
         DRY_RUN,
     },
     errors = {
@@ -293,7 +289,7 @@ local replace = command {
         NOTFOUND = "The old node is not a member, or the new one could not be reached before the timeout.",
         NOAUTH = "The new node has a different secret.",
         LIMIT = "The new node did not catch up before the timeout.",
-        CONFLICT = "The new node cannot join, or too few reachable voters would remain.",
+        CONFLICT = "The new node cannot join, or the remaining voters could not accept writes.",
         NOQUORUM = "No majority of the voters is reachable.",
     },
     run = function(ctx, req)
@@ -301,12 +297,12 @@ local replace = command {
             local ok, wrong = check_address(address)
             if not ok then return nil, wrong, "BADARG" end
         end
-        local reachable, member = count_if_reachable_voter(req.old)
+        local role = role_of(req.old)
         if req.dry_run then
-            if not member then return not_a_member_error(req.old) end
-            return forecast(1, member.voter and 1 or 0, reachable)
+            if not role then return not_a_member_error(req.old) end
+            return forecast(req.new, req.old)
         end
-        if member then print_forecast(ctx, 1, member.voter and 1 or 0, reachable) end
+        if role then print_forecast(ctx, req.new, req.old) end
         local state, message, code, hint = run_change(ctx, "replace", req.old, req.new, req.timeout, req.force)
         if not state then return nil, message, code, hint end
         wait_until(function() return role_of(req.new) == "voter" and (req.old == req.new or not role_of(req.old)) end)
@@ -409,9 +405,13 @@ local drain = command {
                     .. "unavailable while it restarts. Use `drain off` to cancel."):format(address),
             }
         end
+        local advice = "Restart it now, or use `drain off`."
+        if not write_faults.may_stop(node, address) then
+            advice = "Warning: the others cannot sell while it restarts; see `health`. `drain off` cancels."
+        end
         return {
             node = address, draining = true, leader = status.leader,
-            message = address .. " is not the leader and accepts no new work. Restart it now, or use `drain off`.",
+            message = ("%s is not the leader and accepts no new work. %s"):format(address, advice),
         }
     end,
 }
