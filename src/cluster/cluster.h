@@ -134,6 +134,10 @@ struct cluster_vitals {
     uint64_t mismatch_index; /* The entry that does not fit the node's state, or 0. */
     /* The newest applied entry with transactions, and the time in its header, or 0. */
     uint64_t write_index, write_time_ms;
+    /* Versions before 0.9.0 report none of the following. */
+    uint64_t change_index, change_time_ms; /* The same for the newest change of a client. */
+    uint64_t wrote_alone;   /* Nonzero if the node was the only voter at write_index. */
+    uint64_t has_led_alone; /* Nonzero if it has done so on an outdated membership. */
 };
 
 struct cluster_options {
@@ -333,15 +337,19 @@ struct cluster_member {
     /* 1 if the state hash (digest) that the member reported equals this node's, -1 if it differs,
      * and 0 if unknown. */
     int digest_agrees;
-    bool other_history; /* It has committed an entry that differs from this node's. */
+    bool has_own_changes; /* It has committed a client's change that this node may lack. */
+    /* Its commit index if several voters have committed such a change, and otherwise 0. This node
+     * was put back if it cannot catch up with that index, or if `other_history` is set too. */
+    uint64_t shared_commit;
+    bool other_history; /* Its committed entries differ from this node's. */
 };
 struct cluster_status {
     const char *address, *leader; /* `leader` is "" if there is no known leader. */
     uint64_t node_id, cluster_id, term, commit, applied, last, digest, snapshot_index;
     int role;
     bool ready;
-    /* Text that says what a bootstrapping node is waiting for, or why the node is quarantined. It
-     * is "" in any other role. */
+    /* Text that says what a bootstrapping node is waiting for, or why the node is quarantined or
+     * has paused at a mismatch. It is "" otherwise. */
     const char *waiting;
     size_t waiting_cause_len; /* Length of the first part of `waiting`, which states the cause. */
     /* The last part of `waiting`, which tells the operator what to do. It is "" if there is no such

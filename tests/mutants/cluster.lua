@@ -3,7 +3,7 @@ return {
     {
         name = "leaders-entries-hide-history", breaks = "a leader sees another history of its own term",
         file = "src/cluster/health/history.c",
-        from = "index = is_confirmed ? c->applied : noted;", to = "index = noted > c->applied ? noted : c->applied;",
+        from = "last = is_confirmed ? c->applied : noted;", to = "last = noted > c->applied ? noted : c->applied;",
         test = "test_put_back", case = "test_leader_sees_other_history_of_same_term",
     },
     {
@@ -288,7 +288,7 @@ return {
     {
         name = "outdated-voter-times-out", breaks = "the only voter never elects itself after a newer membership",
         file = "src/cluster/raft/sole_voter.c",
-        from = "asking_until_ms != 0 || is_outdated(c));", to = "asking_until_ms != 0);",
+        from = "c->installing || sole_voter_is_outdated(c));", to = "c->installing);",
         test = "test_put_back", case = "test_first_node_waits_without_leader",
     },
     {

@@ -3,6 +3,7 @@
 --- The data directory is renamed, so nothing is deleted, and the node starts empty with a new ID. The old ID must never
 --- vote again: its files might lack entries that it has acknowledged, so its vote could elect a leader without them.
 --- `replace-node ADDR ADDR` replaces it with the new ID. The node waits until a majority has committed that change.
+local files = require "console.files"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
@@ -10,6 +11,7 @@ local program = require "console.program"
 local M = {}
 
 local TRIES, RETRY_MS = 40, 5000
+local LED_ALONE, REJOIN = "led-alone", "rejoin" -- As in src/cluster/core/led_alone_files.h.
 
 local function has_data(directory)
     local found, problem = program.try(native.inspect_data, directory)
@@ -17,14 +19,53 @@ local function has_data(directory)
     return found and (found.problems[1] or found.snapshots[1] or found.entries > 0 or (found.term or 0) > 0)
 end
 
-local function move_aside(directory)
-    local aside = directory:gsub("(.)/+$", "%1") .. os.date "!.damaged-%Y%m%dT%H%M%SZ"
+local function move(directory, aside)
     local moved, why = os.rename(directory, aside)
     if not moved then
         program.fail("IO", ("cannot move %s aside: %s"):format(directory, why),
             "move it manually, then start the node again with --rebuild")
     end
-    program.note(("the old files are in %s; delete them after the node has rejoined"):format(aside))
+end
+
+local function move_aside(directory, label)
+    local aside = ("%s.%s"):format(directory:gsub("(.)/+$", "%1"), label)
+    move(directory, aside)
+    return aside
+end
+
+--- The archive of a node that has led alone would look like a later history of the cluster, and close its sales. A
+--- restore does not look as deep as its new place.
+local function move_archive_aside(profile, address, label)
+    local folder = profile.archive and profile.archive .. "/" .. address
+    if not (folder and native.file_kind(folder)) then return end
+    local aside = ("%s/%s"):format(profile.archive, label)
+    native.make_folder(aside)
+    move(folder, aside .. "/" .. address)
+    program.note(("this node's old archive is in %s"):format(aside))
+end
+
+local function keep_aside(profile, address, directory)
+    local time = os.date "!%Y%m%dT%H%M%SZ"
+    if not native.file_kind(directory .. "/" .. LED_ALONE) then
+        local aside = move_aside(directory, "damaged-" .. time)
+        return program.note(("the old files are in %s; delete them after the node has rejoined"):format(aside))
+    end
+    move_archive_aside(profile, address, "led-alone-" .. time)
+    program.note(('what this node has sold alone is only in %s; see "A node has led alone" in docs/operate/recover.md')
+        :format(move_aside(directory, "led-alone-" .. time)))
+end
+
+--- Returns the other nodes of the profile, and those that the node has heard of since its profile was put back.
+local function other_nodes(profile, address, directory)
+    local others, is_known = program.without(profile.nodes, { [address] = true }), { [address] = true }
+    for _, other in ipairs(others) do is_known[other] = true end
+    for _, name in ipairs { LED_ALONE, REJOIN } do
+        local path = directory .. "/" .. name
+        for other in (native.file_kind(path) and native.read_text(path) or ""):gmatch "%S+" do
+            if not is_known[other] then others[#others + 1], is_known[other] = other, true end
+        end
+    end
+    return others
 end
 
 --- Returns the command line that runs a command on the other nodes.
@@ -53,14 +94,18 @@ end
 ---@return string command For `rejoin`, which runs in another Lua state.
 function M.prepare(o, profile, id, directory)
     local address = profile.nodes[id + 1]
-    local others = program.without(profile.nodes, { [address] = true })
+    local others = other_nodes(profile, address, directory)
     if not others[1] then
         program.fail("CONFLICT", address .. " is the only node in the profile, so there is no node to rebuild it from",
-            "restore a backup: usher restore FILE")
+            "restore a backup: usher restore FILE; but if its cluster has other nodes by now, add them to `nodes`")
     end
     local is_used = has_data(directory)
     check_majority(o, others)
-    if is_used then move_aside(directory) end
+    if is_used then keep_aside(profile, address, directory) end
+    if not profile.nodes[2] and not native.file_kind(directory .. "/" .. REJOIN) then
+        native.make_folder(directory, tonumber("700", 8))
+        files.create(directory, REJOIN, table.concat(others, "\n") .. "\n")
+    end
     return host.json.encode(command_for(o, others, { "replace-node", address, address, "--yes" }))
 end
 

@@ -37,7 +37,7 @@ return {
         program.amending(program.as_wrong_name, native.adopt_owner, directory)
         if not (o.found or o.shift or os.getenv(node_choice.DEMO_VARIABLE)) then
             program.amending(program.as_failure, own_data.check_not_moved, o, profile, id, directory)
-            program.amending(program.as_failure, own_data.check_not_lost, profile, directory)
+            if not o.rebuild then program.amending(program.as_failure, own_data.check_not_lost, profile, directory) end
         end
         require("console.machine.moved_or_copied").before_start(o, directory)
         o.rejoin = o.rebuild

@@ -69,6 +69,10 @@ struct cluster {
 
     enum membership membership;
     enum lifecycle lifecycle;
+    /* The committed entry that does not fit this node's state, or 0 (log/quarantine.c). Applying
+     * has paused there, and the node neither campaigns nor serves. */
+    uint64_t mismatch_index;
+    bool has_led_alone; /* It has done so on an outdated membership (log/led_alone.c). */
     /* This node is the leader and has applied its whole log, including an entry of its own term. */
     bool ready;
     bool draining;   /* The operator has asked this node not to lead. */
@@ -198,7 +202,7 @@ static inline bool is_serving(const struct cluster *c)
 bool cluster_is_leader(const struct cluster *c);
 int own_role(const struct cluster *c); /* Returns this node's role as an enum cluster_role. */
 /* Returns the leader's address, or "" if it is unknown. The string is valid until libraft processes
- * its next event. It is also "" if this node is not serving requests. */
+ * its next event. It is also "" if this node is not serving requests, or has a mismatch. */
 const char *leader_address(struct cluster *c);
 
 /* ---- Scheduling the work loop (wake.c) ----

@@ -76,7 +76,7 @@ const char *leader_address(struct cluster *c)
 {
     raft_id id = 0;
     const char *address = NULL;
-    if (is_serving(c)) {
+    if (is_serving(c) && c->mismatch_index == 0) {
         raft_leader(&c->raft, &id, &address);
     }
     return id != 0 && address != NULL ? address : "";

@@ -60,6 +60,7 @@ struct cluster_peer {
     /* sole_voter.c */
     uint64_t needed_until_ms; /* Until this monotonic time, it is kept even as a stranger. */
     bool owes_membership; /* It can tell its membership, and has not done so on this connection. */
+    bool has_told_membership; /* It has done so once, which only nodes of this cluster can. */
     /* member_candidate.c */
     /* Monotonic time of the last request to add this peer to the cluster. */
     uint64_t add_requested_ms;

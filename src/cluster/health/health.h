@@ -42,10 +42,10 @@ bool peer_misses_pings(const struct cluster_peer *p);
 
 /* ---- Comparing committed entries (history.c) ------------------------------------------------- */
 
-/* Sets v->commit, and v->write_index and v->write_time_ms if such an entry is in memory. */
-void history_report(const struct cluster *c, struct cluster_vitals *v);
-/* Returns true if this node has applied another entry than the one in a member's report. */
-bool history_differs(const struct cluster *c, const struct cluster_vitals *v);
+/* Sets v->commit, and the fields about the newest write and client's change that are in memory. */
+void history_report(struct cluster *c, struct cluster_vitals *v);
+/* Sets m->has_own_changes, m->shared_commit and m->other_history from m->vitals. */
+void history_compare(const struct cluster *c, struct cluster_member *m);
 
 /* ---- Links to the other members (links.c) ---------------------------------------------------- */
 

@@ -12,6 +12,10 @@ struct health_state {
 
     uint64_t backup_ms; /* Wall clock time of the newest known backup, or 0. */
 
+    /* history.c */
+    /* The newest client's change up to the committed entry `searched_index`, or 0. */
+    uint64_t searched_index, change_index, change_time_ms;
+
     /* secrets.c */
     uint64_t secret_id, second_secret_id;
 

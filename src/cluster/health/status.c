@@ -29,7 +29,7 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     if (p->vitals_ms != 0) {
         m->vitals = p->vitals;
         m->vitals_ms = now_ms(c) - p->vitals_ms;
-        m->other_history = history_differs(c, &p->vitals);
+        history_compare(c, m);
         if (digest_known(c, p->vitals.digest_index, &own_digest)) {
             /* 1 means that the two state checksums are equal, and -1 that they differ. */
             m->digest_agrees = own_digest == p->vitals.digest ? 1 : -1;
@@ -101,12 +101,12 @@ void cluster_status(struct cluster *c, struct cluster_status *out)
     out->role = own_role(c);
     out->ready = cluster_is_leader(c) && c->ready;
     /* Build the text that explains why this node cannot serve requests. The text is empty unless
-     * the node has no cluster yet or is quarantined. */
+     * the node has no cluster yet, is quarantined or has a mismatch. */
     size_t hint_at = 0;
     buf_clear(&state->waiting);
     if (!has_cluster(c)) {
         hint_at = bootstrap_describe_wait(c, &state->waiting);
-    } else if (is_quarantined(c)) {
+    } else if (is_quarantined(c) || c->mismatch_index != 0) {
         buf_put_str(&state->waiting, quarantine_text(c));
     }
     buf_put_u8(&state->waiting, 0);

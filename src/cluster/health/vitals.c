@@ -86,7 +86,8 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
     v->stored = c->raft.last_stored;
     v->broken_links = links_broken(c);
     v->members_hash = links_members_hash(c);
-    v->mismatch_index = mismatch_index(c);
+    v->mismatch_index = c->mismatch_index;
+    v->has_led_alone = c->has_led_alone;
     history_report(c, v);
     v->lacks_file = journal_lacks_file(c->journal);
     if (store_policy(c->store, /*version=*/0, &policy)) { /* 0 selects the newest version. */
@@ -102,6 +103,16 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
 
 #define PLUGIN_UNUSABLE (PLUGIN_NOT_LOADED | PLUGIN_LACKS_SECRET)
 
+/* The first feature level whose nodes keep selling after the report of a node that has led alone.
+ */
+#define LED_ALONE_LEVEL 9
+
+/* The membership of a node that has led alone lacks the nodes that must hear of it. */
+static bool gets_reports(const struct cluster *c, const struct cluster_peer *p)
+{
+    return c->has_led_alone ? p->feature_level >= LED_ALONE_LEVEL : p->member;
+}
+
 static void send_report(struct cluster *c)
 {
     struct health_state *state = c->health_state;
@@ -112,7 +123,7 @@ static void send_report(struct cluster *c)
     }
     memcpy(words, &state->vitals, sizeof words);
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
-        if (!p->member || !p->up) {
+        if (!p->up || !gets_reports(c, p)) {
             continue;
         }
         struct buf b = BUF_INIT;
@@ -147,7 +158,10 @@ static bool has_news(struct cluster *c)
 {
     const struct cluster_vitals *told = &c->health_state->vitals;
     const struct log_entry *stored = log_cache_get(&c->log, c->raft.last_stored);
-    return told->draining != cluster_draining(c) || told->broken_links != links_broken(c) ||
+    const bool is_newly_out = told->mismatch_index != c->mismatch_index ||
+                              (told->role == ROLE_QUARANTINED) != is_quarantined(c);
+    return is_newly_out || told->draining != cluster_draining(c) ||
+           told->broken_links != links_broken(c) ||
            (told->stored != c->raft.last_stored && stored != NULL && stored->type == RAFT_BARRIER);
 }
 

@@ -34,6 +34,7 @@
 #include "base/log.h"
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
+#include "cluster/log/led_alone.h"
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 #include "raftio/stages.h"
@@ -58,7 +59,7 @@ static void notify_committed(struct cluster *c, uint64_t index, const struct log
     }
 }
 
-void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len)
+static void set_conf(struct cluster *c, uint64_t index, const void *data, size_t len)
 {
     buf_clear(&c->conf);
     buf_put(&c->conf, data, len);
@@ -66,6 +67,12 @@ void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t 
     if (c->conf.failed) {
         cluster_fail(c, /*stop_process=*/true, ERR_NOMEM, "out of memory");
     }
+}
+
+void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len)
+{
+    set_conf(c, index, data, len);
+    led_alone_on_conf(c, /*is_from_snapshot=*/true);
 }
 
 /* Applies a committed Raft configuration. Marks this node as removed if the configuration does not
@@ -76,7 +83,8 @@ static void apply_change(struct cluster *c, uint64_t index, const struct log_ent
      * and the new one. */
     struct buf old_conf = c->conf;
     buf_init(&c->conf);
-    apply_set_conf(c, index, e->data, e->len);
+    set_conf(c, index, e->data, e->len);
+    led_alone_on_conf(c, /*is_from_snapshot=*/false);
     struct raft_buffer encoded = { (void *)(uintptr_t)e->data, e->len };
     struct raft_event event = { .type = RAFT_CONFIGURATION };
     event.configuration.index = index;
@@ -165,13 +173,12 @@ static bool apply_replicated(struct cluster *c, uint64_t index, const struct log
     struct log_state *state = c->log_state;
     /* If this entry has already failed to apply, this node's state might be corrupt. Do not retry
      * until a majority of the nodes has confirmed that they have the same state. */
-    if (state->mismatch_index == index && !state->majority_agrees) {
+    if (c->mismatch_index == index && !state->majority_agrees) {
         return false;
     }
     ASSERT(state->own_count == 0); /* The store has no uncommitted changes (invariant A3). */
-    if (state->mismatch_index == index) {
-        state->mismatch_index = 0;
-        state->majority_agrees = false;
+    if (c->mismatch_index == index) {
+        mismatch_salvage(c);
         salvage_entry(c, index, e);
         return true;
     }
@@ -239,6 +246,9 @@ static bool apply_one(struct cluster *c)
             write_probe_applied(c, index);
             notify_committed(c, index, &e, /*mine=*/false);
         }
+    }
+    if (was_applied && e.type == RAFT_COMMAND) {
+        led_alone_on_write(c);
     }
     if (was_applied) {
         state->applied_bytes += e.len;
@@ -323,6 +333,27 @@ bool cluster_entry(const struct cluster *c, uint64_t index, struct cluster_entry
                                    .change = e->type == RAFT_CHANGE,
                                    .data = span_make(e->data, e->len) };
     return true;
+}
+
+uint64_t last_write(const struct cluster *c, uint64_t index)
+{
+    for (const struct log_entry *e; (e = log_cache_get(&c->log, index)) != NULL; index--) {
+        if (e->type == RAFT_COMMAND) {
+            return index;
+        }
+    }
+    return 0;
+}
+
+uint64_t write_time_ms(const struct cluster *c, uint64_t index)
+{
+    const struct log_entry *e = log_cache_get(&c->log, index);
+    struct reader r;
+    struct entry_head head;
+    if (e == NULL || e->type != RAFT_COMMAND || entry_open(&r, e->data, e->len, &head, NULL) != 0) {
+        return 0;
+    }
+    return head.time_ms;
 }
 
 uint64_t cluster_first(const struct cluster *c)

@@ -52,9 +52,13 @@ void apply_run(struct cluster *c);
 void apply_own_committed(struct cluster *c);
 /* Returns the total size of the entries applied since startup. */
 uint64_t applied_bytes(const struct cluster *c);
-/* Stores a copy of an encoded Raft configuration in c->conf, which holds the newest applied
- * configuration. */
+/* Stores a copy of a snapshot's encoded Raft configuration in c->conf. */
 void apply_set_conf(struct cluster *c, uint64_t index, const void *data, size_t len);
+/* Returns the index of the last entry with transactions up to `index`, or 0 if none is in memory.
+ */
+uint64_t last_write(const struct cluster *c, uint64_t index);
+/* Returns the time of an entry with transactions that is in memory, or 0 for any other. */
+uint64_t write_time_ms(const struct cluster *c, uint64_t index);
 
 /* ---- Cluster records (cluster_record.c) ------------------------------------------------------ */
 
@@ -110,9 +114,6 @@ void mismatch_begin(struct cluster *c, uint64_t index);
 /* If this node has stopped at a log entry that does not match its state, repeats the request for
  * the members' state checksums (digests) every REQUEST_EVERY_MS. */
 void mismatch_tick(struct cluster *c);
-/* Returns the index of the entry at which this node has stopped applying the log, or 0. The node
- * stops when the state checksum in an entry differs from the checksum of its store. */
-uint64_t mismatch_index(const struct cluster *c);
 /* Quarantines a node that has proof of a broken invariant, which `why` describes. It keeps sending
  * status reports, from which the leader learns of its entries. */
 void quarantine_contradicted(struct cluster *c, const char *why);
@@ -120,9 +121,11 @@ void quarantine_contradicted(struct cluster *c, const char *why);
  * state. This is called when a snapshot has replaced that state. */
 void mismatch_end(struct cluster *c);
 
-/* Returns the explanation of the quarantine for the operator, or "" if the node is not
- * quarantined. */
+/* Explains to the operator why the node is quarantined, or else its open mismatch. Call it only in
+ * one of these states. */
 const char *quarantine_text(const struct cluster *c);
+
+void quarantine_close(struct cluster *c); /* Call it before log_state_close(). */
 
 /* Handles a peer's request for the checksum (digest) that this node's state had just before entry
  * `index`. `digest` is the peer's own checksum at that point. This node records the peer's

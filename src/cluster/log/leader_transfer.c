@@ -18,14 +18,25 @@
 
 #define CLOCK_LOG_MS 10000 /* Minimum interval between log lines about a wrong clock. */
 
-/* Ranks a peer, or this node if `p` is NULL. The lower, the better it can lead: with a wrong clock
- * it takes no writes, with a failing disk not for long, and draining is only a wish. */
+/* Returns true if a peer, or this node if `p` is NULL, does not campaign. */
+static bool is_in_doubt(const struct cluster *c, const struct cluster_peer *p)
+{
+    if (p == NULL) {
+        return c->mismatch_index != 0;
+    }
+    return p->vitals.mismatch_index != 0 || p->vitals.role == ROLE_QUARANTINED;
+}
+
+/* Ranks a peer, or this node if `p` is NULL. The lower, the better it can lead: with a state in
+ * doubt it serves nothing, with a wrong clock it takes no writes, with a failing disk not for long,
+ * and draining is only a wish. */
 static unsigned unfitness(const struct cluster *c, const struct cluster_peer *p)
 {
     const bool has_bad_disk =
         p != NULL ? p->vitals.disk != 0 : !journal_has_space(c->journal) || appends_hang(c);
     const bool is_draining = p != NULL ? p->vitals.draining != 0 : c->draining;
-    return (clock_is_wrong(c, p) ? 4u : 0u) + (has_bad_disk ? 2u : 0u) + (is_draining ? 1u : 0u);
+    return (is_in_doubt(c, p) ? 8u : 0u) + (clock_is_wrong(c, p) ? 4u : 0u) +
+           (has_bad_disk ? 2u : 0u) + (is_draining ? 1u : 0u);
 }
 
 /* The choice is not left to libraft, because libraft would pick any voter, even a disconnected one,
@@ -37,7 +48,8 @@ static const struct cluster_peer *best_successor(const struct cluster *c)
     unsigned best_rank = 0;
     for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         raft_index match = 0;
-        if (!peer_is_live_voter(c, p) || raft_match_index(&c->raft, p->node_id, &match) != 0) {
+        if (!peer_is_live_voter(c, p) || is_in_doubt(c, p) ||
+            raft_match_index(&c->raft, p->node_id, &match) != 0) {
             continue;
         }
         const unsigned rank = unfitness(c, p);

@@ -39,6 +39,19 @@ struct apply_wait {
     struct env_defer iteration_end;
 };
 
+struct led_alone {
+    /* The ID of the only voter, or 0 if there were several: in the applied membership, and at the
+     * newest applied entry with transactions. */
+    uint64_t sole_voter, writer;
+    uint64_t conf_index; /* The newest applied membership with one voter, or 0. */
+    struct buf heard;    /* The contents of LED_ALONE_FILE. The job reads it while `is_storing`. */
+    bool is_storing, is_stored;
+    uint64_t retry_ms;
+    struct env_job job;
+    int status;
+    struct error error;
+};
+
 struct log_state {
     /* propose.c */
     struct own_batch own[PIPELINE_ENTRIES_MAX + 1];
@@ -62,15 +75,17 @@ struct log_state {
     /* quarantine.c */
     struct digest_mark ring[DIGEST_RING];
     uint64_t newest_digest; /* Log index of the newest digest in `ring`. */
-    /* Index of the log entry at which this node has paused applying, or 0. The node pauses when the
-     * state checksum (digest) in an entry differs from the checksum of its store. */
-    uint64_t mismatch_index;
+    struct buf
+        salvaged; /* A struct digest_mark for each entry that was salvaged since the start. */
     uint64_t mismatch_digest, mismatch_requested_ms;
     /* True if the state checksum in the log entry at mismatch_index differs from this node's, but a
      * majority of the nodes agrees with this node. This node then applies the entry anyway, and
      * skips each transaction that the store rejects. */
     bool majority_agrees;
     char quarantine_text[ERROR_MESSAGE_BYTES];
+
+    /* led_alone.c */
+    struct led_alone alone;
 
     /* leader_transfer.c */
     bool transferring; /* cluster_transfer() has started a leadership transfer. */
@@ -86,6 +101,12 @@ struct log_state {
     /* feature_raise.c */
     struct log_limit feature_log;
 };
+
+/* Ends the mismatch of a node with which the majority agrees, so that apply.c salvages the entry.
+ */
+void mismatch_salvage(struct cluster *c);
+/* Quarantines a node that has led alone, or gives that as the reason of its quarantine. */
+void quarantine_led_alone(struct cluster *c);
 
 /* ---- Delaying a follower's apply until it has acknowledged its write (apply_wait.c) ---------- */
 

@@ -16,7 +16,9 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
+#include "cluster/core/led_alone_files.h"
 #include "cluster/core/level_hold.h"
+#include "cluster/log/led_alone.h"
 #include "cluster/loop/loop_state.h"
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
@@ -43,6 +45,39 @@ static unsigned clamp_ms(unsigned least, unsigned ms, unsigned most)
     return ms < most ? ms : most;
 }
 
+/* Appends an address to the node's own list, which stays terminated by NULL. */
+static int add_node(struct cluster *c, struct span address)
+{
+    struct loop_state *state = c->loop_state;
+    char **nodes = mem_realloc(state->nodes, (c->nodes_count + 2) * sizeof *nodes);
+    if (nodes == NULL) {
+        return ERR_NOMEM;
+    }
+    state->nodes = nodes;
+    c->o.nodes = (const char *const *)nodes;
+    nodes[c->nodes_count + 1] = NULL;
+    nodes[c->nodes_count] = mem_strndup(address.data, address.len);
+    return nodes[c->nodes_count++] != NULL ? 0 : ERR_NOMEM;
+}
+
+/* A rebuilt node whose profile has only itself must look for its cluster, and not found one. */
+static int add_rejoined_nodes(struct cluster *c, struct error *e)
+{
+    struct buf file = BUF_INIT;
+    int rv = c->nodes_count == 1 ? address_file_read(c->env, c->o.dir, REJOIN_FILE, &file, e) : 0;
+    struct span rest = buf_span(&file), address;
+    while (rv == 0 && c->nodes_count < CLUSTER_MEMBERS_MAX &&
+           (address = address_file_next(&rest)).len > 0) {
+        rv = add_node(c, address) == 0 ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    }
+    buf_free(&file);
+    if (rv == ERR_NOTFOUND) {
+        error_clear(e);
+        return 0;
+    }
+    return rv;
+}
+
 /* Copies the options, and duplicates the strings in `dir`, `address` and `nodes`. Also derives the
  * timer intervals from the election timeout. */
 static int copy_options(struct cluster *c, const struct cluster_options *o)
@@ -50,18 +85,12 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     struct loop_state *state = c->loop_state;
     state->dir = mem_strndup(o->dir, strlen(o->dir));
     state->address = mem_strndup(o->address, strlen(o->address));
-    size_t n = 0;
-    while (o->nodes != NULL && o->nodes[n] != NULL) {
-        n++;
-    }
-    state->nodes = mem_zalloc((n + 1) * sizeof *state->nodes);
+    state->nodes = mem_zalloc(sizeof *state->nodes);
     if (state->dir == NULL || state->address == NULL || state->nodes == NULL) {
         return ERR_NOMEM;
     }
-    for (; c->nodes_count < n; c->nodes_count++) {
-        const char *a = o->nodes[c->nodes_count];
-        state->nodes[c->nodes_count] = mem_strndup(a, strlen(a));
-        if (state->nodes[c->nodes_count] == NULL) {
+    for (size_t i = 0; o->nodes != NULL && o->nodes[i] != NULL; i++) {
+        if (add_node(c, span_of(o->nodes[i])) != 0) {
             return ERR_NOMEM;
         }
     }
@@ -316,8 +345,10 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
     c->store = store_new();
     int rv =
         copy_options(c, o) == 0 && c->store != NULL ? 0 : error_set(e, ERR_NOMEM, "out of memory");
+    rv = rv != 0 ? rv : add_rejoined_nodes(c, e);
     rv = rv != 0 ? rv : check_founding(c, e);
     rv = rv != 0 ? rv : recover_state(c, &term, &vote, e);
+    rv = rv != 0 ? rv : led_alone_load(c, e);
     rv = rv != 0 ? rv : archiver_open(c, e);
     rv = rv != 0 ? rv : driver_open(c, e);
     if (rv == 0) {
@@ -339,6 +370,7 @@ int cluster_start(struct env *env, const struct cluster_options *o, struct clust
         }
         return rv;
     }
+    led_alone_run(c);
     work_loop_start(c);
     *out = c;
     return 0;

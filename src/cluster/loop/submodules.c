@@ -85,6 +85,7 @@ void submodules_close(struct cluster *c)
 {
     archiver_close(c);
     driver_state_close(c);
+    quarantine_close(c);
     log_state_close(c);
     reads_state_close(c);
     snapshot_state_close(c);

@@ -15,6 +15,7 @@
 #include "cluster/core/peers.h"
 #include "cluster/health/health.h"
 #include "cluster/log/cluster_log.h"
+#include "cluster/log/led_alone.h"
 #include "cluster/members/members.h"
 #include "cluster/raft/driver.h"
 #include "cluster/reads/reads.h"
@@ -60,11 +61,14 @@ static void notify_owner(struct cluster *c)
 
 void work_loop_run(struct cluster *c)
 {
+    led_alone_run(c);
     notify_owner(c);
+    if (!is_halted(c)) {
+        sole_voter_run(c); /* A quarantined node still asks, to learn whether it has led alone. */
+    }
     if (is_halted(c) || is_quarantined(c) || is_removed(c)) {
         reads_cancel(c);
     } else {
-        sole_voter_run(c);
         apply_run(c);
         /* The number of uncommitted entries is limited. member_run() comes before propose_run() so
          * that client requests cannot use up that limit ahead of a membership change. */

@@ -47,6 +47,9 @@ int driver_submit_barrier(struct cluster *c);
 void receive_raft(struct cluster *c, const struct transport_peer *from, const uint8_t *data,
                   size_t len);
 
+/* Returns false if this node must neither start nor win an election now. It may still vote. */
+bool may_campaign(const struct cluster *c);
+
 /* Records that a leader has just sent entries to this node or allowed it to join. */
 void record_leader_contact(struct cluster *c);
 /* Returns the time since the last contact from a leader. */
@@ -141,6 +144,11 @@ void commit_on_notice(struct cluster *c, struct cluster_peer *p, uint64_t term, 
 
 /* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
 
+bool is_sole_voter(const struct cluster *c);
+/* Returns true if this node is the only voter of its membership, but has heard of a newer one. */
+bool sole_voter_is_outdated(const struct cluster *c);
+/* Returns true if such a node leads, or has another entry in the place of that membership. */
+bool sole_voter_has_parted(const struct cluster *c);
 /* Asks the peers for their membership, and elects this node once it need not wait for them. */
 void sole_voter_run(struct cluster *c);
 /* Notes whether the peer on a new connection can be asked. `handshake` may be NULL. */

@@ -91,6 +91,11 @@ static bool vote_result_is_expected(const struct cluster *c,
     return c->raft.state == RAFT_CANDIDATE && r->pre_vote == c->raft.candidate_state.in_pre_vote;
 }
 
+bool may_campaign(const struct cluster *c)
+{
+    return c->mismatch_index == 0 && !sole_voter_must_wait(c);
+}
+
 /* Returns true if Raft rules out another leader in `term`. A term has one leader, and nobody can be
  * elected without the only voter. */
 static bool excludes_leader(const struct cluster *c, uint64_t term)
@@ -103,7 +108,9 @@ static bool excludes_leader(const struct cluster *c, uint64_t term)
  * checks that too, but forgets its commit index in a restart. */
 static bool contradicts_commit(const struct cluster *c, const struct raft_append_entries *a)
 {
-    const uint64_t commit = journal_noted_commit(c->journal);
+    /* The only voter commits whatever it stores, also in the second before the note is durable. */
+    const uint64_t commit =
+        is_sole_voter(c) ? c->raft.last_stored : journal_noted_commit(c->journal);
     for (unsigned i = 0; i < a->n_entries && a->prev_log_index + i < commit; i++) {
         const uint64_t term = log_cache_term(&c->log, a->prev_log_index + 1 + i);
         if (term != 0 && term != a->entries[i].term) {
@@ -154,11 +161,12 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         return true;
     /* A node may request votes only for itself. */
     case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
-    case RAFT_REQUEST_VOTE_RESULT: return vote_result_is_expected(c, &m->request_vote_result);
+    case RAFT_REQUEST_VOTE_RESULT:
+        return may_campaign(c) && vote_result_is_expected(c, &m->request_vote_result);
     /* A peer never sends this message. Snapshots arrive in chunks, and snapshot_receive.c creates
      * the message locally after the last chunk. */
     case RAFT_INSTALL_SNAPSHOT: return false;
-    case RAFT_TIMEOUT_NOW: return true;
+    case RAFT_TIMEOUT_NOW: return may_campaign(c);
     default: return false;
     }
 }

@@ -6,7 +6,7 @@
  *
  * Every membership that follows one with a single voter needs that voter's disk to commit. A newer
  * committed one thus proves that this node has lost entries. It then stays a follower, and catches
- * up. If it already leads, it is quarantined.
+ * up. If it has already led, log/led_alone.c quarantines it.
  *
  * A node that cannot be reached, is empty, or belongs to another cluster proves nothing, so the
  * wait for answers is short. */
@@ -27,14 +27,22 @@ bool is_sole_voter(const struct cluster *c)
     return voters_count(c) == 1 && is_voter(c, c->raft.id);
 }
 
-static bool is_outdated(const struct cluster *c)
+bool sole_voter_is_outdated(const struct cluster *c)
 {
-    return c->driver_state->heard_conf_index > newest_conf_index(c);
+    return is_sole_voter(c) && !c->installing &&
+           c->driver_state->heard_conf_index > newest_conf_index(c);
+}
+
+bool sole_voter_has_parted(const struct cluster *c)
+{
+    return c->raft.state == RAFT_LEADER ||
+           log_cache_last(&c->log) >= c->driver_state->heard_conf_index;
 }
 
 bool sole_voter_must_wait(const struct cluster *c)
 {
-    return is_sole_voter(c) && (c->driver_state->asking_until_ms != 0 || is_outdated(c));
+    const bool is_asking = c->driver_state->asking_until_ms != 0;
+    return is_sole_voter(c) && (is_asking || c->installing || sole_voter_is_outdated(c));
 }
 
 /* A learner of the old membership may be a voter by now. It would take this node's entries for
@@ -76,7 +84,7 @@ static void elect_now(struct cluster *c)
 void sole_voter_run(struct cluster *c)
 {
     struct driver_state *state = c->driver_state;
-    if (!is_serving(c) || !is_sole_voter(c)) {
+    if (!has_cluster(c) || !is_sole_voter(c)) {
         state->asking_until_ms = 0;
         return;
     }
@@ -93,7 +101,7 @@ void sole_voter_run(struct cluster *c)
         return;
     }
     state->asking_until_ms = 0;
-    if (!is_outdated(c)) {
+    if (is_serving(c) && !c->has_led_alone && may_campaign(c)) {
         elect_now(c);
     }
 }
@@ -126,17 +134,12 @@ void sole_voter_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t con
         send_membership(c, p, /*is_question=*/false);
     }
     p->owes_membership = false;
-    if (!is_serving(c) || !is_sole_voter(c) || conf_index <= c->driver_state->heard_conf_index) {
+    p->has_told_membership = true;
+    if (!is_sole_voter(c) || conf_index <= c->driver_state->heard_conf_index) {
         return;
     }
     c->driver_state->heard_conf_index = conf_index;
-    if (!is_outdated(c)) {
-        return;
-    }
-    if (c->raft.state == RAFT_LEADER) {
-        c->announce->contradicted(c, "this node has led alone, but its cluster has a newer "
-                                     "membership");
-    } else {
+    if (sole_voter_is_outdated(c) && is_serving(c) && !sole_voter_has_parted(c)) {
         log_warn("%s has a newer membership, as if this node's data was put back from an image; "
                  "this node does not lead alone, and waits for the leader",
                  p->address);

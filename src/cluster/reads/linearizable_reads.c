@@ -233,7 +233,7 @@ static int explain_not_serving(const struct cluster *c, struct error *e)
 
 int cluster_local_ready(const struct cluster *c, struct error *e)
 {
-    if (is_quarantined(c)) {
+    if (is_quarantined(c) || c->mismatch_index != 0) {
         return error_set(e, ERR_NOTREADY, "%s", quarantine_text(c));
     }
     if (!is_serving(c)) {

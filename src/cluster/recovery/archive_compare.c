@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "cluster/recovery/client_changes.h"
+#include "cluster/core/client_changes.h"
 
 /* An entry has the hash of the state before it, so recent entries tell whether two folders agree.
  * Several are compared, because those without data look the same in every history. */

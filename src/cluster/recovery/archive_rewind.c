@@ -2,7 +2,7 @@
 #include "cluster/recovery/archive_rewind.h"
 
 #include "base/hash.h"
-#include "cluster/recovery/client_changes.h"
+#include "cluster/core/client_changes.h"
 
 struct tail {
     struct log_end end;

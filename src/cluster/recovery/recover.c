@@ -24,6 +24,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
+#include "cluster/core/led_alone_files.h"
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/inspect.h"
 #include "cluster/wire/new_addresses.h"
@@ -149,6 +150,7 @@ int recover_compare(const struct recover_facts *a, const struct recover_facts *b
 /* ---- Writing ------------------------------------------------------------------------------- */
 
 struct recover_write {
+    const char *dir;
     struct journal *journal;
     struct recover_result *result;
     void (*done)(void *arg);
@@ -211,6 +213,7 @@ static int write_all(struct env *env, struct recover_write *w, const struct reco
     int rc = journal_set_vote_now(w->journal, new_term, f->node_id, e);
     rc = rc != 0 ? rc : journal_set_identity(w->journal, &id, e);
     rc = rc != 0 ? rc : first_snapshot_write(env, w->journal, &first, &w->result->index, e);
+    rc = rc != 0 ? rc : led_alone_forget(env, w->dir, e); /* The new cluster is its own. */
     if (rc == 0) {
         w->result->cluster_id = id.cluster_id;
         w->result->term = new_term;
@@ -226,7 +229,7 @@ int recover_write(struct env *env, const char *dir, const struct recover_facts *
     struct recover_write *w = mem_must_alloc(sizeof *w);
     struct journal_recovery rec;
     struct journal_options jo = { .fatal = on_fatal, .arg = w };
-    *w = (struct recover_write){ .result = result, .done = done, .arg = arg };
+    *w = (struct recover_write){ .dir = dir, .result = result, .done = done, .arg = arg };
     *result = (struct recover_result){ 0 };
     *pending = false;
     struct journal_inspection in;

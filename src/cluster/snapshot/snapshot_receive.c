@@ -35,6 +35,7 @@
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
 #include "cluster/log/cluster_log.h"
+#include "cluster/log/led_alone.h"
 #include "cluster/raft/driver.h"
 #include "cluster/snapshot/snapshot_state.h"
 
@@ -259,6 +260,13 @@ void snapshot_install(struct cluster *c, struct raft_snapshot_metadata *meta)
 
 static void process_next_chunk(struct snapshot_receiving *r);
 
+/* Once the file has its final name, the next start would take it instead of this node's log. */
+static bool may_replace_state(struct cluster *c, const struct store *received)
+{
+    led_alone_check_snapshot(c, received);
+    return !is_quarantined(c);
+}
+
 /* Each chunk of an incoming snapshot is written to a file and parsed into the new store. This
  * function runs after each of these two steps. Once both steps are done, it does one of these:
  * - If the transfer was aborted, it frees the transfer.
@@ -277,6 +285,8 @@ static void on_step_done(struct snapshot_receiving *r)
         if (r->status != 0) {
             fail_transfer(r,
                           r->error.message[0] != '\0' ? r->error.message : error_text(r->status));
+        } else if (r->ending && !may_replace_state(c, r->loaded)) {
+            fail_transfer(r, "this node is quarantined");
         } else if (r->ending) {
             /* The contents are verified, so the file can get its final name (invariant SR2). */
             struct journal_snapshot_writer *w = r->writer;

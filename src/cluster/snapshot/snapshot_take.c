@@ -347,11 +347,11 @@ static bool is_in_progress(const struct snapshot_state *state)
 
 /* The store must contain exactly the applied entries. That is not the case while the leader is
  * collecting a batch of new changes, or after the store's checksum has differed from the one in the
- * log (mismatch_index()). */
+ * log. */
 static bool can_encode(const struct cluster *c)
 {
     return raft_is_running(c) && !c->installing && !is_in_progress(c->snapshot_state) &&
-           !batch_is_open(c) && mismatch_index(c) == 0;
+           !batch_is_open(c) && c->mismatch_index == 0;
 }
 
 struct snapshot *snapshot_lend(struct cluster *c, void (*recall)(void *arg), void *arg)

@@ -2,7 +2,7 @@
 #include "base/hash.h"
 #include "base/machine_id.h"
 #include "base/ticket_cipher.h"
-#include "cluster/recovery/client_changes.h"
+#include "cluster/core/client_changes.h"
 #include "sandbox/lua_fields.h"
 #include "script/library/library.h"
 #include "script/tasks/task.h"

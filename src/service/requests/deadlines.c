@@ -196,7 +196,7 @@ void error_no_leader(struct service *s, struct error *e)
         error_bootstrapping(&st, e);
         return;
     }
-    if (s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {
+    if (st.waiting[0] != 0 || s->role == ROLE_QUARANTINED || s->role == ROLE_REMOVED) {
         /* If cluster_local_ready() fails, it has already put a more specific reason in `e`. */
         if (cluster_local_ready(s->cluster, e) == 0) {
             (void)error_set(e, ERR_NOTREADY, "this node is %s", cluster_role_name(s->role));

@@ -1,5 +1,5 @@
 /* Goes by the user that each transaction records, and by the kinds of its effects. */
-#include "cluster/recovery/client_changes.h"
+#include "cluster/core/client_changes.h"
 
 #include "cluster/core/core.h"
 #include "store/effects/effect.h"
