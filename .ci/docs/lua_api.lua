@@ -60,7 +60,7 @@ house:grants "hold 1 ann A1 A2"
 house:refuses("book 1 bob A2", { code = "TAKEN" })
 ```]]
 
-local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices" }
+local RULE_FILES = { "limits", "hoarding", "neighbours", "places", "window", "prices", "fee_schedule" }
 local MODULES = { { "scores", "Seat rankings" }, { "time", "Dates and time zones" },
     { "queue", "On-sale queue" }, { "codes", "Codes" }, { "price_lists", "Price lists" },
     { "tickets", "Used tickets" } }
@@ -83,11 +83,12 @@ local OBJECT_SECTIONS = {
         .. "InvoiceQuery PayableInvoice" },
     { "Questions and guests", "Question GuestDeclaration GuestBounds GuestForm GuestSeatMap Label" },
     { "Requests", "Ask Request User" },
-    { "Transactions", "Tx OrderFilter NewOrder HoldOptions BookOptions TakeOptions ConfirmOptions CancelOptions "
-        .. "RefundOptions JobOptions BestOptions BestFailure JudgeOptions NearOptions StartFilter" },
+    { "Transactions", "Tx OrderFilter NewOrder HoldOptions BookOptions TakeOptions MoveOptions ConfirmOptions "
+        .. "CancelOptions RefundOptions JobOptions BestOptions BestFailure JudgeOptions NearOptions StartFilter" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },
-    { "Bills", "BillLine BillTax NewLine PricedTicket Terms TermsCharge TicketTerms OrderItem NewItem ItemSelection" },
+    { "Bills", "BillLine BillTax NewLine PricedTicket ReturnedPlace ReturnQuote Terms TermsCharge TicketTerms "
+        .. "OrderItem NewItem ItemSelection" },
     { "Other types", "SeatLike Score Date" },
 }
 

@@ -70,6 +70,7 @@ local IN_COMMAND = {
     ["tx:ledger_count"] = "return tx:ledger_count()",
     ["tx:move"] = 'tx:move(order, { event:seat "A5", event:seat "A6" })',
     ["tx:bill"] = "return #tx:bill(order, { summed = true })",
+    ["tx:return_fees"] = "return tx:return_fees(order)",
     ["tx:terms"] = 'tx:move(order, { event:seat "A5", event:seat "A6" }, { terms = tx:terms(order) })',
     ["tx:add_line"] = 'return tx:add_line(held, { text = "Postage", amount = 300 }).price',
     ["tx:remove_line"] = 'tx:add_line(held, { text = "Postage", amount = 300 })\n'

@@ -31,6 +31,7 @@ local M = {}
 ---@field free_codes? fun(tx: Tx, order: Order) Runs when an order has lost tickets, before a hook that may fail.
 ---@field has_discount_ended? fun(tx: Tx, order: Order, text: string): boolean Whether added tickets lack a code's line.
 ---@field used_value? fun(tx: Tx, order: Order): function Runs before an order with a balance is cancelled.
+---@field return_fees? function Exists if some ruleset has a `return_fee`.
 
 ---@class PolicyFeatures
 ---@field [integer] PolicyFeature

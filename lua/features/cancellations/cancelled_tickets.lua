@@ -33,7 +33,7 @@ end
 function M.save(tx, order, event)
     tx:pin_tickets(order)
     local saved, positions = {}, positions_at(order, event)
-    for _, name in ipairs { "tickets", "sold_as", table.unpack(tx:personal_fields "per_ticket") } do
+    for _, name in ipairs { "tickets", "sold_as", "return_terms", table.unpack(tx:personal_fields "per_ticket") } do
         local values = tx:order_field(order, name)
         saved[name] = values and {}
         for i, position in ipairs(values and positions or {}) do saved[name][i] = values[position] or false end

@@ -21,8 +21,8 @@ return {
     ---@type table<string, true>
     granted = set_of [[
         attempt best bill chart chart_plan charts code_applied codes count each_order enqueue event events
-        events_by_start item_counts judge ledger near order order_field orders random raw rulesets seats_view single
-        ticket tickets used within
+        events_by_start item_counts judge ledger near order order_field orders random raw return_fees rulesets
+        seats_view single ticket tickets used within
     ]],
     --- A plugin has each of these methods if it lists the other one in `needs.tx`.
     ---@type table<string, string>

@@ -71,7 +71,7 @@ local function check_in(tx, req)
             end
         end
     end
-    return tx:move(order, all)
+    return tx:move(order, all, { fee = false }) -- Getting a seat is no change that `return_fee` may charge for.
 end
 
 return command {

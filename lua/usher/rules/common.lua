@@ -253,9 +253,9 @@ function M.start_of(event)
     return start_ms
 end
 
---- Returns the time that is `days` calendar days after the event's start, at the same local time of day.
-local function days_from_start(event, days)
-    local start, zone = M.start_of(event), event.time_zone
+--- Returns the time zone in which an event's days are counted.
+local function zone_of(event)
+    local zone = event.time_zone
     if not zone then
         -- Either no such zone exists, or this node failed to load it (INTERNAL). Fall back to UTC in the first case,
         -- and reject the request in the second.
@@ -264,7 +264,24 @@ local function days_from_start(event, days)
         local _, message, code = time_zone.check(zone_name)
         if code == "INTERNAL" then deny_zone(event, message) end
     end
-    return time_zone.add_days(zone or "UTC", start, days)
+    return zone or "UTC"
+end
+
+--- Returns the time that is `days` calendar days after the event's start, at the same local time of day.
+local function days_from_start(event, days)
+    local start = M.start_of(event)
+    return time_zone.add_days(zone_of(event), start, days)
+end
+
+--- Returns when the calendar day begins that is `days` after the day of the event's start.
+---@param event Event
+---@param days integer
+---@return integer ms
+function M.midnight(event, days)
+    local start, zone = M.start_of(event) // 1000, zone_of(event)
+    local day = ((start + time_zone.offset(zone, start)) // 86400 + days) * 86400
+    -- Where the clocks skip midnight, the day begins when the day before ends.
+    return (time_zone.utc(zone, day) or day - time_zone.offset(zone, day - 86400)) * 1000
 end
 
 --- Parses a time parameter of a rule, and returns a function that computes the time for a given event. The value is an

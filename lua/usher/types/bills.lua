@@ -20,7 +20,7 @@
 ---@field category? string The category of that seat.
 ---@field type? string The type of that ticket.
 ---@field item? string The ID of the line's item.
----@field source string `"price-list[:CHANNEL]"`, `"policy"`, `"code"`, `"plugin:NAME"` or `"staff:NAME"`.
+---@field source string `"price-list[:CHANNEL]"`, `"policy"`, `"terms"`, `"code"`, `"plugin:NAME"` or `"staff:NAME"`.
 ---@field count integer The number of tickets or items. It is 0 if only their amount has changed.
 ---@field net integer The amount without taxes.
 ---@field gross integer The amount with taxes.
@@ -47,6 +47,7 @@
 ---@field unused? integer[] For each share, the part of a discount that the ticket is too cheap for.
 ---@field set_prices? integer[] For each share of a line with `sets_price`, that price.
 ---@field agreed_for? integer What `price` was when the ticket got such a line.
+---@field return_terms? table What `return_fee` must know of the ticket if it is sold again with these terms.
 
 --- The terms on which tickets were sold. The value can be stored with `tx:set`.
 ---@class Terms
@@ -55,6 +56,17 @@
 ---@field total integer What the tickets cost with their charges. It is ignored when the terms are used.
 ---@field rest integer What a whole order costs beyond its tickets and their charges.
 ---@field recompute? boolean Set this after you change a `price`, so that the charges follow it.
+
+--- A booked ticket that is cancelled or moved, as `return_fee` gets it. It also has the fields of [Place](#place).
+---@class ReturnedPlace: Place
+---@field price integer What cancelling the ticket would refund without a fee, after discounts and with taxes.
+---@field sold_at integer When the ticket was booked. A move, a split and a new owner do not change that.
+---@field to? Place For a move, the new place. The order already has it.
+
+--- What giving back one ticket would cost, from `tx:return_fees`.
+---@class ReturnQuote
+---@field fee? integer The fee, if the terms allow the change.
+---@field rejection? Denial Why they do not.
 
 --- One ticket of an order, from `prices` of the module `usher.tickets`.
 ---@class PricedTicket

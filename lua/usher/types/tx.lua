@@ -266,12 +266,20 @@ function Tx:extend(order, until_ms, options) end
 function Tx:release(order, seats, options) end
 
 --- Cancels an order, or some of its seats or standing places. If the order still has tickets, it is priced again.
+--- A booked ticket costs the policy's `return_fee`.
 --- Tickets that were used at the door are refunded too, so check `order.tickets` before you let a guest cancel.
 ---@param order Order The order.
 ---@param seats? SeatLike[] The places to cancel. By default the whole order ends.
 ---@param options? CancelOptions What is refunded, and the items to cancel.
 ---@return Order order The order after the change.
 function Tx:cancel(order, seats, options) end
+
+--- Returns what the policy's `return_fee` would charge now for each ticket of a booking, for example for a form. It
+--- judges each ticket at its own share of the order, so only a dry run gives the exact total.
+---@param order Order The order.
+---@param to? SeatLike[] For a move, the new place of each ticket. The default is a cancellation.
+---@return (ReturnQuote|false)[] quotes By the tickets' positions. A ticket without terms has false or nil.
+function Tx:return_fees(order, to) end
 
 --- An [older form](older-forms.md) of `tx:release` and `tx:cancel`, which can also make a hold expire.
 ---@param order Order The order.
@@ -339,11 +347,7 @@ function Tx:ledger_count() end
 --- booking, only the tickets that are moved or added get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean, terms?: Terms, correction?: any, origins?: integer[] }
---- `rules = false` bypasses the rules. `overbook` lets an area exceed its capacity. With `terms` from `tx:terms`, the
---- tickets that are moved or added get these terms instead of today's, and the others stay exactly as they are.
---- `correction` is for the built-in command `change-type`. `origins` has, for each ticket in `seats`, the position of
---- the ticket whose code, answers and named lines it gets. By default, tickets are paired by their places and types.
+---@param options? MoveOptions What the move bypasses, and how its tickets are priced.
 ---@return Order order The order after the move.
 function Tx:move(order, seats, options) end
 
@@ -447,7 +451,7 @@ function Tx:item_counts(id) end
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
 ---@param other_seats SeatLike[] The seats that the second order gives up.
----@param options? { rules?: boolean } `rules = false` bypasses the rules.
+---@param options? { rules?: boolean, fee?: boolean } As for `tx:move`.
 ---@return Order one The first order after the swap.
 ---@return Order other The second order after the swap.
 function Tx:swap(one, seats, other, other_seats, options) end

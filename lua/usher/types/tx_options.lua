@@ -60,13 +60,25 @@
 ---@field refund_fees? boolean Whether the non-refundable charges are refunded too.
 ---@field owed? boolean Whether the venue still owes the refund, even for an order that was paid outside Usher.
 ---@field force? boolean Whether a hook is unable to reject the change.
----@field keep? integer The maximum amount to withhold from a booking's refund. To charge a fee whether or not the
---- booking is paid, first call `tx:add_line` with `refundable = false`.
+---@field fee? boolean False exempts the cancellation from the policy's `return_fee`, as `venue` and `force` do.
+---@field keep? integer The maximum amount to withhold from a booking's refund, besides that fee.
 ---@field move_fees? boolean Whether a fee per order moves to another part of a booking that the customer has split. The
 --- default is true unless `keep` is given.
 ---@field venue? boolean Whether the order keeps its prices, so that exactly the removed tickets' share is credited.
 ---@field items? ItemSelection[] The items to remove, with only the tickets in `seats`. An order that keeps an item does
 --- not end.
+
+--- The options of `tx:move`.
+---@class MoveOptions: Closed
+---@field rules? boolean False bypasses the rules.
+---@field fee? boolean False exempts the move from the policy's `return_fee`, as `terms`, `correction` and
+--- `rules = false` do.
+---@field overbook? boolean Whether an area may exceed its capacity.
+---@field terms? Terms The result of `tx:terms`. The tickets that are moved or added get these terms instead of today's,
+--- and the others stay exactly as they are.
+---@field correction? any It is for the built-in command `change-type`.
+---@field origins? integer[] For each ticket in `seats`, the position of the ticket whose code, answers and named lines
+--- it gets. By default, tickets are paired by their places and types.
 
 --- The options of `tx:confirm`.
 ---@class ConfirmOptions: Closed
@@ -164,6 +176,7 @@
 ---@field late_confirm boolean|nil Whether an expired hold can still be confirmed.
 ---@field rules Rule[] The rules, in the order in which they run.
 ---@field price nil|fun(tx: Tx, ask: Ask, seat: Place): integer The price function.
+---@field return_fee? function|false The terms for giving a ticket back.
 ---@field hooks Hooks The hooks.
 ---@field best? { score?: Score, orphans?: boolean } The default options of the `best` command.
 ---@field settings? any The policy's custom settings.

@@ -92,7 +92,7 @@ function M.remove(tx, guest, count)
         end
     end
     if #surplus < count then return "used" end
-    tx:cancel(order, surplus)
+    tx:cancel(order, surplus, { fee = false })
     return nil
 end
 

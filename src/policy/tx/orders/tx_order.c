@@ -2,6 +2,7 @@
 #include <lauxlib.h>
 #include <time.h>
 
+#include "policy/objects/orders/order_lines.h"
 #include "policy/rules/kept_rules.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/fields/field_changes.h"
@@ -9,6 +10,7 @@
 #include "policy/tx/orders/fields/legacy_notes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/money/order_money.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/money/tx_bill.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/prices/hold_fees.h"
@@ -163,6 +165,7 @@ struct finish_options {
     bool force;       /* Do not let a hook reject the change. */
     bool venue;       /* The remaining tickets keep their shares. */
     bool move_fees;   /* Fees per order move to another order of a split booking. */
+    bool fee;         /* The policy's `return_fee` applies. */
     int64_t keep;     /* The largest extra fee to withhold from the refund. */
     int items;        /* The stack index of the list of items to remove, or 0. */
 };
@@ -177,14 +180,15 @@ static struct finish_options read_finish_options(lua_State *L, int index, int it
         OPTION_FORCE,
         OPTION_VENUE,
         OPTION_MOVE_FEES,
+        OPTION_FEE,
         OPTION_KEEP,
         OPTION_ITEMS
     };
-    static const char *const names[] = { "refund_fees", "owed", "force", "venue",
-                                         "move_fees",   "keep", "items", NULL };
-    struct finish_options options = { 0 };
-    bool *const flags[] = { &options.refund_fees, &options.owed, &options.force, &options.venue,
-                            &options.move_fees };
+    static const char *const names[] = { "refund_fees", "owed", "force", "venue", "move_fees",
+                                         "fee",         "keep", "items", NULL };
+    struct finish_options options = { .fee = true };
+    bool *const flags[] = { &options.refund_fees, &options.owed,      &options.force,
+                            &options.venue,       &options.move_fees, &options.fee };
     bool is_given[OPTION_ITEMS + 1] = { false };
     if (!lua_isnil(L, index)) {
         luaL_checktype(L, index, LUA_TTABLE);
@@ -294,6 +298,44 @@ static int64_t used_value(lua_State *L, int function)
     return value;
 }
 
+/* Returns by how much the orders in a list from split_party_reprice() have become dearer. */
+static int64_t change_of_others(lua_State *L, int list)
+{
+    int64_t change = 0;
+    for (lua_Integer i = 1; i < (lua_Integer)lua_rawlen(L, list); i += 2) {
+        lua_rawgeti(L, list, i);
+        lua_rawgeti(L, list, i + 1);
+        change += vm_order(L, vm_to_span(L, -2))->price - lua_tointeger(L, -1);
+        lua_pop(L, 2);
+    }
+    return change;
+}
+
+int finish_try(lua_State *L)
+{
+    enum { ORDER_ARG = 1, SEATS_ARG };
+    struct store *s = vm_store(L);
+    size_t mark = store_tx_mark(s);
+    tickets_put_first(L, ORDER_ARG, SEATS_ARG);
+    const struct order *o;
+    struct span id = check_id(L, ORDER_ARG, &o);
+    int64_t refund = order_refund(s, o);
+    struct refundable value = purchase_value(L, o);
+    const struct split_party *party = split_party_remember(L, o, SPAN_EMPTY);
+    struct charges *fees = party != NULL ? split_party_push_fees(L, o, /*with_kept=*/false) : NULL;
+    struct effect f = { .kind = EFFECT_FINISH, .id = id, .status = ORDER_CANCELLED };
+    (void)remove_tickets(L, f, places_read(L, SEATS_ARG, NULL), /*venue=*/false);
+    if (party != NULL) {
+        split_party_reprice(L, party, id, SPAN_EMPTY, fees, &value);
+        refund -= change_of_others(L, lua_gettop(L));
+    }
+    o = vm_order(L, id);
+    refund -= order_live(o) ? order_refund(s, o) : 0;
+    store_tx_undo_to(s, mark);
+    lua_pushinteger(L, refund);
+    return 1;
+}
+
 /* Ends the order, or removes only some seats and items from it. It then runs the hook for that
  * status, unless only items were removed, and records any refund. */
 static int finish(lua_State *L, int final_status, const char *method)
@@ -305,7 +347,6 @@ static int finish(lua_State *L, int final_status, const char *method)
     if (options.force) {
         kept_rules_waive(L, id);
     }
-    struct refundable refundable_before = purchase_value(L, o);
     /* The store rejects the effect for the whole order if the order cannot get this status. */
     bool may_finish =
         o->status == ORDER_HELD || (o->status == ORDER_BOOKED && final_status == ORDER_CANCELLED);
@@ -317,8 +358,16 @@ static int finish(lua_State *L, int final_status, const char *method)
         }
     }
     bool is_customers = o->status == ORDER_BOOKED && !options.venue;
+    bool loses_tickets = may_finish && (has_seats || !removes_items);
+    int64_t change_fees = 0;
+    if (is_customers && loses_tickets && options.fee && !options.force && return_fees_apply(L, o)) {
+        change_fees = return_fees_cancel(L, FINISH_ORDER, FINISH_SEATS);
+        o = vm_order(L, id);
+    }
+    struct refundable refundable_before = purchase_value(L, o);
     if (is_customers && !options.force) {
         purchase_find_new_fees(L, id, &refundable_before);
+        refundable_before.new_fees += change_fees; /* If they are unpaid, they stay owed too. */
     }
     const struct split_party *before =
         is_customers && (has_seats || !removes_items) && o->places_count > 0

@@ -10,6 +10,7 @@
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/money/order_money.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/prices/party_price.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
@@ -147,15 +148,20 @@ static __attribute__((noinline)) void round_taxes(lua_State *L, struct span id, 
     statement_round_named(t, changed, NULL);
 }
 
-int bill_finish_change(lua_State *L, struct terms *t, bool *changed, int64_t price)
+void bill_save_terms(lua_State *L, struct span id, struct terms *t, bool *changed, int64_t price)
 {
-    struct span id = vm_to_span(L, ORDER_ARG);
-    int64_t price_before = vm_order(L, id)->price;
     round_taxes(L, id, t, changed);
     terms_save(L, id, t);
     /* Watchers notice the amendment even if the price stays the same. */
     do_effect(L,
               &(struct effect){ .kind = EFFECT_AMEND, .id = id, .set = SET_PRICE, .price = price });
+}
+
+int bill_finish_change(lua_State *L, struct terms *t, bool *changed, int64_t price)
+{
+    struct span id = vm_to_span(L, ORDER_ARG);
+    int64_t price_before = vm_order(L, id)->price;
+    bill_save_terms(L, id, t, changed, price);
     money_settle_lines(L, id, price_before);
     object_push_order(L, id);
     return 1;
@@ -377,6 +383,7 @@ static int tx_remove_line(lua_State *L)
 const luaL_Reg tx_bill_methods[] = {
     { "bill", tx_bill },
     { "terms", tx_terms },
+    { "return_fees", tx_return_fees },
     { "add_line", tx_add_line },
     { "remove_line", tx_remove_line },
     { "waive_price", tx_waive_price },

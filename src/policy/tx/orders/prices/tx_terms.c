@@ -4,6 +4,7 @@
 #include <lauxlib.h>
 
 #include "base/text.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/money/tx_bill.h"
 #include "policy/tx/orders/prices/party_price.h"
 #include "policy/vm/vm_values.h"
@@ -165,6 +166,7 @@ int tx_terms(lua_State *L)
     }
     lua_json_mark_list(L);
     lua_setfield(L, -2, "tickets");
+    return_fees_save(L, ORDER_ARG, selected, t.count);
     return 1;
 }
 

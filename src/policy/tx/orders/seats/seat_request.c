@@ -134,10 +134,11 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
         OPTION_UNPAID,
         OPTION_TERMS = OPTION_METHOD,
         OPTION_CORRECTION,
-        OPTION_ORIGINS
+        OPTION_ORIGINS,
+        OPTION_FEE
     };
     static const char *const reseat_names[] = { "rules",      "metadata", "overbook", "terms",
-                                                "correction", "origins",  NULL };
+                                                "correction", "origins",  "fee",      NULL };
     static const char *const confirm_names[] = { "rules",     "metadata", "overbook", "method",
                                                  "reference", "unpaid",   NULL };
     const char *const *names = t->f.kind == EFFECT_CONFIRM ? confirm_names : reseat_names;
@@ -166,6 +167,8 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
         } else if (i == OPTION_ORIGINS && t->f.kind == EFFECT_RESEAT) {
             t->origins = reference_slot;
             lua_copy(L, -1, reference_slot);
+        } else if (i == OPTION_FEE) {
+            t->skips_fee = !lua_toboolean(L, -1);
         } else if (i == OPTION_METHOD) {
             t->payment.method = money_read_method(L, method_slot);
         } else if (i == OPTION_REFERENCE) {

@@ -26,6 +26,7 @@ struct seat_request {
     struct payment_details payment;
     bool rules, priced;
     bool is_correction; /* See struct move. */
+    bool skips_fee;     /* The option `fee` is false. */
     bool has_prices;    /* The option `correction` is a table of prices. */
     bool has_price;     /* The caller supplied the total price, e.g. for an imported order. */
     int64_t price;
@@ -54,7 +55,7 @@ void request_set_places(lua_State *L, struct seat_request *t);
  * booking. */
 void request_complete(lua_State *L, const struct seat_request *t, enum hook hook);
 /* Reads the optional last argument {rules=, metadata=, overbook=}, and for a confirmation also
- * {method=, reference=, unpaid=} and for a move {terms=, correction=, origins=}. Pushes three
+ * {method=, reference=, unpaid=} and for a move {terms=, correction=, origins=, fee=}. Pushes three
  * values: the metadata, the method or the terms, and the reference or the origins, each nil if
  * missing. On the stack, they stay alive even if a rule clears the options table. [-0, +3] */
 void request_read_options(lua_State *L, int index, struct seat_request *t, const char *what);

@@ -2,6 +2,7 @@
 #include "policy/objects/orders/items.h"
 #include "policy/rules/kept_rules.h"
 #include "policy/tx/orders/fields/field_changes.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/prices/code_effects.h"
 #include "policy/tx/orders/prices/split_party.h"
 #include "policy/tx/orders/seats/seat_request.h"
@@ -107,6 +108,23 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
     return t->priced ? adjustment : 0;
 }
 
+/* Returns the result of return_fees_begin_move(). Not inlined, because its stack frame is large. */
+static __attribute__((noinline)) int
+begin_fees(lua_State *L, int order, const struct seat_request *t, const uint32_t *given_origins)
+{
+    uint32_t origins[ORDER_SEATS_MAX];
+    struct move move = { .order = order,
+                         .before = places_of_order(L, object_order(L, order)),
+                         .after = t->places,
+                         .origins = given_origins };
+    if (places_tickets(t->places->place, t->places->count) > ORDER_SEATS_MAX) {
+        return 0; /* The store rejects the move. */
+    }
+    move_find_origins(L, &move, origins);
+    bool is_exempt = t->skips_fee || !t->rules || t->is_correction || t->saved_terms != 0;
+    return return_fees_begin_move(L, order, t->places, origins, is_exempt);
+}
+
 /* tx:move(order, seats[, {rules=, overbook=, terms=}]) replaces all of the order's tickets with
  * `seats` and returns the order. */
 static int move_order(lua_State *L, const char *method)
@@ -135,6 +153,11 @@ static int move_order(lua_State *L, const char *method)
     if (t.origins != 0) {
         luaL_checkstack(L, 2 * LUA_MINSTACK, NULL);
         origins = tickets_read_origins(L, ORDER_INDEX, t.origins, t.places);
+        o = object_order(L, ORDER_INDEX);
+    }
+    int fees = 0;
+    if (return_fees_apply(L, o)) {
+        fees = begin_fees(L, ORDER_INDEX, &t, origins.old);
         o = object_order(L, ORDER_INDEX);
     }
     if (t.rules) {
@@ -189,11 +212,13 @@ static int move_order(lua_State *L, const char *method)
         split_party_reprice(L, party, t.f.id, SPAN_EMPTY, NULL, NULL);
     }
     int repriced = lua_gettop(L);
+    return_fees_judge_move(L, fees);
     object_push_order(L, t.f.id);
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
     if (adjustment != 0) {
         restore_adjustment(L, &t, adjustment, lowest > 0 ? lowest : 0);
     }
+    return_fees_charge_move(L, fees, ORDER_INDEX);
     if (party != NULL) {
         price_before -= split_party_settle(L, t.f.id, repriced, /*only_surplus=*/false);
     }

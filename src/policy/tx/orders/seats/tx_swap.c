@@ -16,6 +16,7 @@
 #include "policy/rules/kept_rules.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/money/order_money.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/prices/split_party.h"
 #include "policy/tx/orders/seats/ticket_choice.h"
@@ -42,6 +43,7 @@ struct side {
     struct tax_check *taxes;
     const struct split_party *party; /* NULL if there is none, or the first side has the same. */
     int repriced;                    /* The stack index of the list from split_party_reprice(). */
+    int fees;                        /* The result of return_fees_begin_move(), or 0. */
 };
 
 static struct span side_id(const struct side *s) { return span_make(s->id, s->id_len); }
@@ -425,6 +427,33 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
     }
 }
 
+/* Sets side->fees for a swap with `from`. Each order then has the tickets that it keeps, followed
+ * by those that it receives. [-0, +n] */
+static void begin_fees(lua_State *L, struct side *side, const struct side *from, bool is_exempt)
+{
+    uint32_t origins[ORDER_SEATS_MAX], given = side->seats->count, count = 0;
+    const struct order *o = object_order(L, side->order);
+    side->fees = 0;
+    if (!return_fees_apply(L, o) || given != from->seats->count) {
+        return;
+    }
+    uint32_t tickets = (uint32_t)places_tickets(o->places, o->places_count), position = 0;
+    struct places *after = places_new(L, tickets);
+    for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
+        for (uint32_t n = 0; n < p->count; n++, position++) {
+            uint32_t k = side->at_end ? position - (tickets - given) : find_seat(side->seats, p);
+            uint32_t to = k < given ? tickets - given + k : count++;
+            after->place[to] = (struct place){ p->event, p->number, 1, p->type, 0 };
+            after->type[to] = type_name(L, p);
+            origins[to] = position;
+            if (k < given) {
+                move_ticket(&after->place[to], &from->seats->place[k]);
+            }
+        }
+    }
+    side->fees = return_fees_begin_move(L, side->order, after, origins, is_exempt);
+}
+
 /* [-0, +1 or 0] */
 static void reprice_party(lua_State *L, struct side *side, const struct side *other)
 {
@@ -436,24 +465,26 @@ static void reprice_party(lua_State *L, struct side *side, const struct side *ot
 
 static void settle(lua_State *L, const struct side *side)
 {
+    return_fees_charge_move(L, side->fees, side->order);
     int64_t moved = side->party != NULL ? split_party_settle(L, side_id(side), side->repriced,
                                                              /*only_surplus=*/false)
                                         : 0;
     money_settle(L, side_id(side), side->price - moved);
 }
 
-/* tx:swap(o1, seats1, o2, seats2[, {rules=}]) exchanges the seats and returns both orders. `tx` is
- * at stack index 1, the orders are at 2 and 4, their seats are at 3 and 5, and the options are at
- * 6. */
+/* tx:swap(o1, seats1, o2, seats2[, {rules=, fee=}]) exchanges the seats and returns both orders.
+ * `tx` is at stack index 1, the orders are at 2 and 4, their seats are at 3 and 5, and the options
+ * are at 6. */
 int tx_swap(lua_State *L)
 {
     struct side one, two;
-    bool rules = true;
+    bool rules = true, fee = true;
     object_check_tx(L);
     lua_settop(L, 6);
     if (!lua_isnil(L, 6)) {
         luaL_checktype(L, 6, LUA_TTABLE);
         rules = lua_getfield(L, 6, "rules") == LUA_TNIL || lua_toboolean(L, -1);
+        fee = lua_getfield(L, 6, "fee") == LUA_TNIL || lua_toboolean(L, -1);
         lua_settop(L, 6);
     }
     tickets_put_last(L, 2, 3);
@@ -476,6 +507,8 @@ int tx_swap(lua_State *L)
         kept_rules_waive(L, side_id(&one));
         kept_rules_waive(L, side_id(&two));
     }
+    begin_fees(L, &one, &two, !rules || !fee);
+    begin_fees(L, &two, &one, !rules || !fee);
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);
     one.party = split_party_remember(L, object_order(L, one.order), SPAN_EMPTY);
@@ -483,6 +516,8 @@ int tx_swap(lua_State *L)
     exchange(L, &one, &two, rules);
     reprice_party(L, &one, &two);
     reprice_party(L, &two, &one);
+    return_fees_judge_move(L, one.fees);
+    return_fees_judge_move(L, two.fees);
     object_push_order(L, side_id(&one));
     hooks_run(L, HOOK_RESEAT, lua_gettop(L), one.seats, 0);
     object_push_order(L, side_id(&two));

@@ -7,6 +7,7 @@
 #include "policy/rules/request_answers.h"
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/tx/orders/item_changes.h"
+#include "policy/tx/orders/money/return_fees.h"
 #include "policy/tx/orders/prices/code_effects.h"
 #include "policy/tx/orders/seats/seat_request.h"
 #include "policy/tx/tx.h"
@@ -279,6 +280,9 @@ static void make_order(lua_State *L, struct seat_request *t)
     request_apply(L, t);
     if (t->payment.booked_ms != 0) { /* An imported booking keeps its original time. */
         fields_save(L, t->f.id, SPAN_EMPTY, t->payment.booked_ms);
+    }
+    if (t->saved_terms != 0) {
+        return_fees_restore(L, t->f.id, t->saved_terms);
     }
 }
 
