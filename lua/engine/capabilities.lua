@@ -21,6 +21,7 @@ local LEVELS = {
     door_reentry = 6, -- An older leader would ignore the setting, and report offline re-entries as conflicts.
     ended_schedules = 8, -- The option --end of `schedule-job`.
     entry_sources = 7, -- An older leader would forget which list an imported entry or a guest came from.
+    feed = 9, -- An older leader would record neither removals nor all changes of orders.
     free_tickets = 7, -- An older leader would charge for moving one, and fail on the new sums of a retired day.
     full_price_names = 8, -- An older leader would drop a list's `full_price_name`.
     group_codes = 8, -- An older leader would ignore a code's `group_size`.

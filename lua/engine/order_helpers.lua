@@ -384,6 +384,15 @@ function M.list(list, more, command)
     return list
 end
 
+--- Returns the request's page size, and rejects one that is out of range.
+---@return integer
+function M.page_size(req)
+    if req.limit and (req.limit < 1 or req.limit > M.LIST_MAX) then
+        deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(M.LIST_MAX) }
+    end
+    return req.limit or M.LIST_MAX
+end
+
 --- Returns `text`, the value of the option called `name`. Rejects the request unless `text` is nil or starts like a
 --- JSON object.
 ---@param text string|nil

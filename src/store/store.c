@@ -118,13 +118,15 @@ void store_free(struct store *s)
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
         table_close(tables[i]);
     }
-    struct pool *pools[] = { &s->records, &s->pairs, &s->customers, &s->indexes.change_stamps };
+    struct pool *pools[] = { &s->records, &s->pairs, &s->customers };
     for (size_t i = 0; i < sizeof pools / sizeof pools[0]; i++) {
         /* A pool is uninitialized if store_new() failed before reaching it. */
         if (pools[i]->memory != NULL) {
             pool_close(pools[i]);
         }
     }
+    stamps_close(&s->indexes.order_stamps);
+    stamps_close(&s->indexes.event_stamps);
     slab_close(&s->slab);
     for (unsigned i = 0; i < s->groups_cap; i++) {
         mem_free(s->groups[i].records);

@@ -87,9 +87,10 @@ struct order {
     /* When the order was first held. For an order that was booked directly, it is the creation
      * time. */
     uint64_t first_held_ms;
-    uint64_t changed_ms; /* Time of the last change. */
-    uint64_t index;      /* Log index of the last change. */
-    int64_t price;       /* Total price in minor currency units. */
+    /* The time and the log index of the last change, apart from new ledger entries, optional fields
+     * and seat numbers. order_changed_index() counts those too. */
+    uint64_t changed_ms, index;
+    int64_t price;   /* Total price in minor currency units. */
     uint32_t policy; /* The policy version that evaluated the last reservation or seat change. */
     uint32_t metadata_len;
     uint16_t places_count;
@@ -104,7 +105,7 @@ struct order {
      * raw bytes are hashed into the store's digest. */
     uint64_t booked_ms; /* When the order was booked, or 0. Read it with store_order_booked_ms(). */
     uint32_t fields_len;
-    uint32_t spare; /* Padding, always 0. */
+    uint32_t stamp_distance; /* From `index` to a later EFFECT_STAMP, or 0. */
     /* The order's seats and standing tickets. An ended order still lists the ones that it had. */
     struct place places[];
 };
@@ -112,6 +113,11 @@ struct order {
  * optional fields are stored in the order itself and not in a JSON note (see order_fields.h). */
 #define ORDER_TYPED 1
 static inline bool order_typed(const struct order *o) { return (o->flags & ORDER_TYPED) != 0; }
+/* Returns the log index of the last change of any kind. Below feature level 9, it is `index`. */
+static inline uint64_t order_changed_index(const struct order *o)
+{
+    return o->index + o->stamp_distance;
+}
 static inline struct span order_id(const struct order *o)
 {
     return (struct span){ (const char *)(o->places + o->places_count), o->id_len };
@@ -328,16 +334,17 @@ struct customer_use store_customer(const struct store *s, const struct event *ev
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type);
 /* The filter for store_orders(), which calls a callback for each matching order, oldest first,
  * until the callback returns false. A filter by customer or event uses an index. To resume a
- * listing, set `after` to the ID of the last order seen; nothing is listed if that order no longer
- * exists. */
+ * listing, set `after` to the ID of the last order seen. That order may have been deleted since,
+ * but once store/removals.h has forgotten it too, the function lists nothing and returns false. */
 struct order_filter {
     struct span customer;      /* Empty for any customer. */
     const struct event *event; /* NULL for any event. */
     int status;                /* An enum order_status, -1 for any, or -2 for held or booked. */
     uint64_t since_ms;         /* Only orders changed at or after this time. */
     struct span after;
+    uint64_t since_index; /* Only orders whose order_changed_index() is at least this. */
 };
-void store_orders(const struct store *s, const struct order_filter *f,
+bool store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg);
 /* Returns the held order that expires first, or NULL if there is none. */
 const struct order *store_next_expiry(const struct store *s);

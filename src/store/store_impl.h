@@ -71,6 +71,8 @@ struct store {
     bool group_open, tx_open, rewound;
     /* Where the open transaction's undo records start, as an index into the newest of `groups`. */
     size_t tx_start;
+    /* Likewise for the last effect, which an EFFECT_STAMP refers to. */
+    size_t unstamped;
     uint32_t effect_start;
     struct buf effects;
     /* `time_ms` and `index` as they were before store_rewind() hid the uncommitted changes.

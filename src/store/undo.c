@@ -397,7 +397,7 @@ void store_tx_begin(struct store *s)
 {
     ASSERT(s->group_open && !s->tx_open && !s->rewound);
     s->tx_open = true;
-    s->tx_start = group_newest(s)->len;
+    s->tx_start = s->unstamped = group_newest(s)->len;
     s->effect_start = 0;
     if (s->effects.cap > EFFECTS_KEPT_BYTES) {
         buf_free(&s->effects); /* A large chart or policy has made the buffer too big to keep. */

@@ -61,6 +61,14 @@ struct undo {
     uint64_t sum_change;
 };
 
+/* Returns whether the record changes the order in the slot u->number. This is the one definition of
+ * a changed order, for the feed, the hook `commit` and webhooks. */
+static inline bool undo_changes_order(const struct undo *u)
+{
+    /* The ledger outlives an order, and then has no slot for it. */
+    return u->kind <= UNDO_RENUMBER || (u->kind == UNDO_LEDGER && u->number != 0);
+}
+
 struct undo_group {
     struct undo *records;
     size_t len, cap;

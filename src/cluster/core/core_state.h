@@ -30,6 +30,9 @@ struct core_state {
     uint64_t clock_started_ms;  /* The earliest wall clock time since the node started. */
     uint64_t clock_accepted_ms; /* The value of CLOCK_ACCEPTED_RECORD that was last seen. */
     bool clock_has_jumped;      /* A jump that the node ignores has been logged. */
+
+    /* leader_number.c */
+    uint64_t leader_number, leader_number_term;
 };
 
 #endif

@@ -8,8 +8,10 @@
 #include <stdio.h>
 
 #include "base/limits.h"
+#include "cluster/core/leader_number.h"
 #include "cluster/snapshot/cluster_snapshot.h"
 #include "raftio/journal/journal.h"
+#include "store/history.h"
 
 /* The first log index of a restored cluster is (milliseconds since EPOCH_MS) * INDICES_PER_MS. No
  * cluster commits 50 entries per millisecond on average, so the result exceeds any index of the old
@@ -89,7 +91,8 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
     return rc == 0 && p->piece.failed ? error_set(e, ERR_NOMEM, "out of memory") : rc;
 }
 
-/* Commits the entry `index`, which reads then report. It records the time for tx:restored_at(). */
+/* Commits the entry `index`, which reads then report. It records the time for tx:restored_at(), and
+ * begins the new cluster's history. */
 static int commit_first_entry(struct env *env, struct store *s, uint64_t index, struct error *e)
 {
     char now[24];
@@ -100,6 +103,9 @@ static int commit_first_entry(struct env *env, struct store *s, uint64_t index, 
     store_group_begin(s, store_time_ms(s), index);
     store_tx_begin(s);
     int rc = store_do(s, &f, e);
+    if (rc == 0 && store_feature_level(s) >= LEVEL_FEED) {
+        rc = store_history_restart(s, leader_number_draw(env), e);
+    }
     store_tx_end(s);
     store_group_seal(s);
     store_group_commit(s);

@@ -34,7 +34,7 @@ int object_no_field(lua_State *L, int kind, int key);
     X(metadata) X(policy) X(unjudged) X(now) X(user) X(dry_run) X(overbook) X(start) \
     X(answers) X(tickets) X(feature_level) X(script_run) \
     X(booked_at) X(starts_at) X(time_zone) X(utc_offset_ms) \
-    X(paid) X(balance) X(refunded) X(refund_owed) X(items) X(blocked) X(ticket)
+    X(paid) X(balance) X(refunded) X(refund_owed) X(items) X(blocked) X(ticket) X(changed_index)
 /* clang-format on */
 enum field {
     FIELD_NONE,

@@ -189,6 +189,7 @@ static enum scope scope_of(const struct past_focus *f, enum effect_kind kind)
     case EFFECT_RESULT:
     case EFFECT_RESULT_DROP:
     case EFFECT_EMIT:
+    case EFFECT_STAMP:
     case EFFECT_JOB: break;
     case EFFECT_POLICY_PUT:
     case EFFECT_RECORD_SET:

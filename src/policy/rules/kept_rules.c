@@ -277,6 +277,7 @@ static void report_to_always(lua_State *L, const struct effect *f)
     case EFFECT_RECORD_SET:
     case EFFECT_EMIT:
     case EFFECT_JOB:
+    case EFFECT_STAMP:
     case EFFECT_TIME_BACK: break;
     }
     if (is_reported) {

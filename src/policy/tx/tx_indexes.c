@@ -6,6 +6,7 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
+#include "store/feed.h"
 #include "store/indexes.h"
 #include "store/records/orders/order_slots.h"
 
@@ -282,9 +283,97 @@ static int tx_tally(lua_State *L)
     return 2;
 }
 
+/* ---- The feed ---- */
+
+enum { FEED_CURSOR = 2, FEED_LIMIT, FEED_REMOVED, FEED_EVENTS, FEED_ORDERS };
+
+/* Pops a value into the list at the stack index `list`. */
+static void append_to(lua_State *L, int list)
+{
+    lua_rawseti(L, list, (lua_Integer)lua_rawlen(L, list) + 1);
+    sandbox_charge(L, ITEM_INSTRUCTIONS);
+}
+
+static void feed_removal(void *arg, const struct store_removal *r)
+{
+    lua_State *L = arg;
+    lua_createtable(L, 0, 1);
+    vm_push_span(L, r->id);
+    lua_setfield(L, -2, r->serial != 0 ? "order" : "event");
+    append_to(L, FEED_REMOVED);
+}
+
+static void feed_event(void *arg, const struct event *ev)
+{
+    if (vm_may_see_event(arg, ev)) {
+        object_push_event(arg, ev);
+        append_to(arg, FEED_EVENTS);
+    }
+}
+
+static void feed_order(void *arg, const struct order *o)
+{
+    object_push_order(arg, order_id(o));
+    append_to(arg, FEED_ORDERS);
+}
+
+static struct feed_cursor check_feed_cursor(lua_State *L)
+{
+    const struct call *call = vm_of(L)->call;
+    struct feed_cursor cursor = { 0 };
+    if (!lua_isnil(L, FEED_CURSOR) &&
+        !feed_cursor_parse(vm_check_span(L, FEED_CURSOR, "the cursor"), &cursor)) {
+        vm_rejectf(L, ERR_BADARG,
+                   "this is not a cursor of the feed; pass the last response's `cursor`, or none");
+    }
+    /* Only a current state can tell that the cursor's entry has been taken back. */
+    if (call != NULL && call->any_age && cursor.index > store_index(vm_store(L))) {
+        vm_rejectf(L, ERR_NOTREADY, "this node is behind the cursor; leave out --local");
+    }
+    return cursor;
+}
+
+/* tx:feed(cursor, limit) returns the response of the command `feed`. */
+static int tx_feed(lua_State *L)
+{
+    object_check_tx(L);
+    const lua_Integer limit = luaL_checkinteger(L, FEED_LIMIT);
+    luaL_argcheck(L, limit >= 1 && limit <= LIST_MAX, FEED_LIMIT, "out of range");
+    if (store_has_open_tx(vm_store(L))) {
+        vm_rejectf(L, ERR_BADARG, "the feed cannot be read within a transaction; send it alone");
+    }
+    struct feed_cursor cursor = check_feed_cursor(L);
+    struct feed_page page = { .removal = feed_removal,
+                              .event = feed_event,
+                              .order = feed_order,
+                              .arg = L,
+                              .limit = (uint32_t)limit,
+                              .zone = vm_of(L)->venue_zone };
+    lua_settop(L, FEED_LIMIT);
+    for (int list = FEED_REMOVED; list <= FEED_ORDERS; list++) {
+        (void)push_listing(L, limit);
+    }
+    store_feed(vm_store(L), &cursor, &page);
+    char text[FEED_CURSOR_BYTES];
+    feed_cursor_put(&cursor, text);
+    lua_createtable(L, 0, 6);
+    lua_insert(L, FEED_REMOVED);
+    lua_setfield(L, FEED_REMOVED, "orders");
+    lua_setfield(L, FEED_REMOVED, "events");
+    lua_setfield(L, FEED_REMOVED, "removed");
+    lua_pushstring(L, text);
+    lua_setfield(L, -2, "cursor");
+    lua_pushboolean(L, page.more);
+    lua_setfield(L, -2, "more");
+    lua_pushboolean(L, page.reset);
+    lua_setfield(L, -2, "reset");
+    return 1;
+}
+
 const luaL_Reg tx_index_methods[] = {
     { "attribute_values", tx_attribute_values },
     { "events_by_start", tx_events_by_start },
+    { "feed", tx_feed },
     { "ids", tx_ids },
     { "keys_about", tx_keys_about },
     { "tally", tx_tally },

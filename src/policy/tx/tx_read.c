@@ -276,7 +276,7 @@ static int order_status_arg(lua_State *L)
 }
 
 /* tx:orders{customer=, event=, status=, since=, after=, limit=} returns the matching orders,
- * followed by true if there are more. */
+ * followed by true if there are more. A third result is true if `after` is unknown. */
 static int tx_orders(lua_State *L)
 {
     enum {
@@ -321,8 +321,13 @@ static int tx_orders(lua_State *L)
     /* Read one order beyond the limit, to find out whether there are more. */
     collect_begin(L, &c, limit > 0 ? limit + 1 : 0);
     c.seats = seats;
-    store_orders(vm_store(L), &filter, collect, &c);
+    const bool is_resumed = store_orders(vm_store(L), &filter, collect, &c);
     push_collected(L, &c, object_push_order);
+    if (!is_resumed) {
+        lua_pushnil(L);
+        lua_pushboolean(L, 1);
+        return 3;
+    }
     lua_Integer n = (lua_Integer)lua_rawlen(L, -1);
     sandbox_charge(L, (uint64_t)n * 4);
     if (n <= limit) {

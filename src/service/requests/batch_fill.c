@@ -14,8 +14,9 @@
 #include "service/upkeep/upkeep.h"
 #include "store/ledger/ledger.h"
 
-/* Upper bound on the bytes that encoding a transaction adds to the size of its fields. */
-#define TX_OVERHEAD_BYTES 1024
+/* Upper bound on the bytes that encoding a transaction adds to the size of its fields. It leaves
+ * room for the transaction that ends a leader's first entry (cluster/core/leader_number.h). */
+#define TX_OVERHEAD_BYTES 4096
 
 static void set_rejection(struct policy_response *response, int code, const char *message,
                           const char *hint)

@@ -20,6 +20,7 @@
 #include "cluster/time_leap.h"
 #include "service/upkeep/upkeep.h"
 #include "store/order_fields.h"
+#include "store/removals.h"
 #include "store/time_back.h"
 
 #define LOG_MODULE "service"
@@ -254,6 +255,32 @@ static void drop_ended_orders(struct service *s, struct store *store, uint64_t t
     }
 }
 
+static bool removals_due(const struct service *s, const struct store *store, uint64_t time_ms)
+{
+    uint64_t removed_ms = store_oldest_removals_ms(store);
+    return removed_ms != UINT64_MAX &&
+           is_outdated(store, removed_ms + s->housekeeping->keep_ended_ms, time_ms);
+}
+
+/* Forgets which orders and events were deleted long ago. */
+static void drop_removals(struct service *s, struct store *store, uint64_t time_ms)
+{
+    struct housekeeping *h = s->housekeeping;
+    struct error e;
+    error_clear(&e);
+    for (uint32_t n = 0; n < BATCH_EXPIRE_MAX && removals_due(s, store, time_ms); n++) {
+        store_tx_begin(store);
+        if (store_drop_oldest_removals(store, &e) != 0) {
+            store_tx_undo(store);
+            log_error("the store rejected drop-removals: %s", e.message);
+            h->failed = true;
+            return;
+        }
+        add_transaction(h, "drop-removals", store_tx_effects(store));
+        store_tx_end(store);
+    }
+}
+
 static bool migration_due(const struct store *store) { return store_untyped_orders(store) > 0; }
 
 /* Converts some of the remaining legacy orders to the current format, in one transaction. A legacy
@@ -441,6 +468,7 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
         drop_results(s, store, time_ms);
     }
     drop_ended_orders(s, store, time_ms);
+    drop_removals(s, store, time_ms);
     if (migration_due(store) && has_room(h)) {
         migrate_orders(h, store);
     }
@@ -454,8 +482,8 @@ uint32_t housekeeping_run(struct service *s, struct buf *entry, uint64_t index, 
 static bool upkeep_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || results_due(store, time_ms) ||
-           ended_orders_due(s, store, time_ms) || first_policy_is_due(s, store) ||
-           tick_due(s, store, time_ms) || migration_due(store) ||
+           ended_orders_due(s, store, time_ms) || removals_due(s, store, time_ms) ||
+           first_policy_is_due(s, store) || tick_due(s, store, time_ms) || migration_due(store) ||
            cluster_new_leap(s->cluster).to_ms != 0 || leap_has_lapsed(store, time_ms);
 }
 

@@ -47,7 +47,8 @@
     X(EFFECT_ORDER_PUT, 34)     /* stores a whole order under a given ID (feature level 4) */      \
     X(EFFECT_RETIRE, 35)        /* drops orders with their ledger entries (feature level 4) */     \
     X(EFFECT_TIME_BACK, 36)     /* sets the store's time back to time_ms (feature level 5) */      \
-    X(EFFECT_LEDGER_COPY, 37)   /* adds entries of another cluster's ledger (feature level 5) */
+    X(EFFECT_LEDGER_COPY, 37)   /* adds entries of another cluster's ledger (feature level 5) */   \
+    X(EFFECT_STAMP, 38)         /* records the preceding effect for the feed (feature level 9) */
 
 enum effect_kind {
 #define X(name, tag) name = tag,

@@ -1,7 +1,9 @@
 /* Dispatches effects to their implementations. store_do() encodes the effect and then applies it.
  * If the effect is rejected, its partial changes are undone, so a failure leaves the store
- * unchanged. */
+ * unchanged. store_do() also adds the EFFECT_STAMP that an effect needs, so no caller can forget
+ * it. */
 #include "store/effects/effects_impl.h"
+#include "store/history.h"
 
 /* Applies EFFECT_EMIT, which only carries a notification in the log and changes no state. */
 static int do_emit(struct store *s, const struct effect *f, struct error *e)
@@ -49,17 +51,40 @@ static const do_function functions[] = {
     [EFFECT_RETIRE] = do_retire,
     [EFFECT_TIME_BACK] = do_time_back,
     [EFFECT_LEDGER_COPY] = do_ledger_copy,
+    [EFFECT_STAMP] = do_stamp,
 };
 
 int effect_replay(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
+    if (f->kind != EFFECT_STAMP) {
+        s->unstamped = group_newest(s)->len;
+    }
     return functions[f->kind](s, f, e);
+}
+
+/* Adds an EFFECT_STAMP if the undo records of `g` from `first` on need one. */
+static int stamp_changes(struct store *s, const struct undo_group *g, size_t first, struct error *e)
+{
+    static const struct effect stamp = { .kind = EFFECT_STAMP };
+    size_t i = first;
+    while (i < g->len && !needs_stamp(s, &g->records[i])) {
+        i++;
+    }
+    if (i == g->len || store_feature_level(s) < LEVEL_FEED) {
+        return 0;
+    }
+    effect_encode(&stamp, &s->effects);
+    s->unstamped = first;
+    return s->effects.failed ? no_memory(e) : do_stamp(s, &stamp, e);
 }
 
 int store_do(struct store *s, const struct effect *f, struct error *e)
 {
     ASSERT(s->tx_open && !s->rewound);
+    if (f->kind == EFFECT_STAMP) {
+        return 0; /* The caller repeats a logged transaction, whose effects get new stamps. */
+    }
     struct undo_group *g = group_newest(s);
     size_t undo_len_before = g->len, effects_len_before = s->effects.len;
     effect_encode(f, &s->effects);
@@ -68,6 +93,9 @@ int store_do(struct store *s, const struct effect *f, struct error *e)
         /* Remember where the encoded effect starts in s->effects. Undo records copy this offset. */
         s->effect_start = (uint32_t)effects_len_before;
         rc = functions[f->kind](s, f, e);
+    }
+    if (rc == 0) {
+        rc = stamp_changes(s, g, undo_len_before, e);
     }
     if (rc != 0) {
         undo_down_to(s, undo_len_before);

@@ -125,6 +125,7 @@ static const uint8_t members_by_kind[][MEMBERS_MAX + 1] = {
     [EFFECT_RETIRE] = { M_TEXT },
     [EFFECT_TIME_BACK] = { M_TIME },
     [EFFECT_LEDGER_COPY] = { M_ID, M_TEXT, M_NUMBER, M_UNDOES },
+    [EFFECT_STAMP] = { M_ID }, /* It needs no member, but an empty list means an unknown kind. */
 };
 #define KINDS_END (sizeof members_by_kind / sizeof members_by_kind[0])
 

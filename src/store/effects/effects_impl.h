@@ -35,6 +35,19 @@ int do_reinstate(struct store *s, const struct effect *f, struct error *e);
 int do_order_put(struct store *s, const struct effect *f, struct error *e);
 int do_retire(struct store *s, const struct effect *f, struct error *e);
 int do_time_back(struct store *s, const struct effect *f, struct error *e);
+/* Applies EFFECT_STAMP to the undo records from s->unstamped on. */
+int do_stamp(struct store *s, const struct effect *f, struct error *e);
+/* Returns whether the feed would miss this change without an EFFECT_STAMP. */
+static inline bool needs_stamp(const struct store *s, const struct undo *u)
+{
+    if (undo_changes_order(u)) {
+        const struct order *o = record_at(s, u->number)->v;
+        return o == NULL || order_changed_index(o) != s->index;
+    }
+    return u->kind == UNDO_EVENT && u->new.p == NULL;
+}
+/* Appends a row to the list of store/removals.h. `serial` is 0 for an event. */
+int removals_add(struct store *s, struct span id, uint64_t serial, struct error *e);
 /* The part of EFFECT_TIME_BACK that keeps jobs from waiting for the wrong time, `from_ms`. The
  * store's time must already be the new one. */
 int jobs_set_back(struct store *s, uint64_t from_ms, struct error *e);

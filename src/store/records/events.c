@@ -34,6 +34,7 @@ static uint32_t *event_chain(const void *arg, uint32_t n) { return &event_at(arg
 bool events_init(struct store *s)
 {
     s->next_event = 1;
+    stamps_init(&s->indexes.event_stamps, &s->slab);
     return table_init(&s->event_table, &s->slab, TABLE_LOAD, event_hash_of, event_chain, s);
 }
 
@@ -273,6 +274,7 @@ void event_set_touch(struct store *s, struct event_object *ev, uint64_t index, b
 {
     s->sum -= event_touch_hash(ev);
     ev->pub.index = index;
+    stamps_raise(&s->indexes.event_stamps, ev->pub.number, (struct stamp){ .index = index });
     ev->sold = sold;
     s->sum += event_touch_hash(ev);
 }
@@ -283,6 +285,7 @@ struct event_object *event_make(struct store *s, uint32_t number, struct span id
 {
     struct event_object *ev;
     if (!grow_event_array(s, number) || !sorted_reserve(&s->indexes.event_ids, 1) ||
+        !stamps_reserve(&s->indexes.event_stamps, number) ||
         (ev = slab_alloc(&s->slab, sizeof *ev + id.len)) == NULL) {
         return NULL;
     }
@@ -304,6 +307,7 @@ void event_link(struct store *s, struct event_object *ev, bool present)
             ev->prev = s->event_last;
         }
         s->events[n] = ev;
+        stamps_raise(&s->indexes.event_stamps, n, (struct stamp){ .index = ev->pub.index });
         table_insert(&s->event_table, id_hash(ev->pub.id), n);
         /* Link the event into the list of all events, between its `prev` and `next`. If one of
          * these is 0, the event becomes the first or last in the list. */

@@ -93,7 +93,7 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
  * Usher. */
 static inline bool order_extended(const struct order *o)
 {
-    return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0;
+    return o->flags != 0 || o->booked_ms != 0 || o->fields_len != 0 || o->stamp_distance != 0;
 }
 /* Allocates a slot for a new order, and assigns the order the next serial number. Returns 0 if out
  * of memory. Does not advance s->next_serial. */
@@ -103,6 +103,12 @@ void order_free(struct store *s, struct order *o);
 /* Returns the allocated size of an order, including its `places` array, ID, metadata and fields. */
 size_t order_bytes(const struct order *o);
 uint64_t order_hash(const struct order *o, uint64_t serial);
+uint64_t order_id_hash(const struct order *o);
+/* Returns the slot of the order with this serial number and order_id_hash(), or 0. */
+uint32_t order_find_serial(const struct store *s, uint64_t serial, uint64_t hash);
+/* Returns the slot of the newest order whose serial number is at most `serial`, or 0. It walks the
+ * list of all orders from the nearer end. */
+uint32_t order_at_or_before(const struct store *s, uint64_t serial);
 /* Reserves the memory that order_swap() needs to install version `to`. Returns false if out of
  * memory. Does nothing if `to` is NULL. */
 bool order_reserve(struct store *s, const struct order *to);

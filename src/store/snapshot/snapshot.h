@@ -91,7 +91,7 @@ bool item_get_event(struct reader *r, struct event_item *out);
 struct order_item {
     uint64_t serial, expires_ms, first_held_ms, changed_ms, index;
     int64_t price;
-    uint32_t policy, places_count;
+    uint32_t policy, places_count, stamp_distance;
     uint8_t status, unjudged, overbook, flags;
     struct span id, customer, metadata, fields;
     uint64_t booked_ms;

@@ -126,25 +126,29 @@ bool item_put_blocked(struct buf *out, const struct event_object *ev, uint32_t f
 
 /* The layout of an order's status byte in a snapshot. The bit ORDER_ITEM_EXTENDED is set if the
  * encoded order includes `flags`, `booked_ms` and the optional fields. Those fields need feature
- * level 3. */
+ * level 3. With ORDER_ITEM_STAMPED, `stamp_distance` follows the index (feature level 9). */
 #define ORDER_ITEM_STATUS_MASK  15
 #define ORDER_ITEM_UNJUDGED_BIT 4
 #define ORDER_ITEM_OVERBOOK_BIT 5
 #define ORDER_ITEM_EXTENDED     64
-#define ORDER_ITEM_UNUSED       128
+#define ORDER_ITEM_STAMPED      128
 
 void item_put_order(struct buf *out, const struct order *o, uint64_t serial)
 {
     buf_put_u8(out, ITEM_ORDER);
     buf_put_varint(out, serial);
-    /* One byte holds the status (bits 0 to 3) and three flags. */
+    /* One byte holds the status (bits 0 to 3) and four flags. */
     buf_put_u8(out, (uint8_t)(o->status | o->unjudged << ORDER_ITEM_UNJUDGED_BIT |
                               o->overbook << ORDER_ITEM_OVERBOOK_BIT |
-                              (order_extended(o) ? ORDER_ITEM_EXTENDED : 0)));
+                              (order_extended(o) ? ORDER_ITEM_EXTENDED : 0) |
+                              (o->stamp_distance != 0 ? ORDER_ITEM_STAMPED : 0)));
     buf_put_varint(out, o->expires_ms);
     buf_put_varint(out, o->first_held_ms);
     buf_put_varint(out, o->changed_ms);
     buf_put_varint(out, o->index);
+    if (o->stamp_distance != 0) {
+        buf_put_varint(out, o->stamp_distance);
+    }
     buf_put_svarint(out, o->price);
     buf_put_varint(out, o->policy);
     buf_put_span(out, order_id(o));
@@ -185,6 +189,7 @@ bool item_get_order(struct reader *r, struct order_item *out)
     out->first_held_ms = reader_varint(r);
     out->changed_ms = reader_varint(r);
     out->index = reader_varint(r);
+    out->stamp_distance = flags & ORDER_ITEM_STAMPED ? get_u32(r) : 0;
     out->price = reader_svarint(r);
     out->policy = get_u32(r);
     out->id = reader_bytes(r);
@@ -196,9 +201,8 @@ bool item_get_order(struct reader *r, struct order_item *out)
         out->fields = reader_bytes(r);
     }
     out->places_count = get_u32(r);
-    /* The unused top bit of `flags` must be clear. A held order must have an expiry time, and any
-     * other order must not have one. */
-    return !r->failed && flags < ORDER_ITEM_UNUSED &&
+    /* A held order must have an expiry time, and any other order must not have one. */
+    return !r->failed && (out->stamp_distance != 0) == ((flags & ORDER_ITEM_STAMPED) != 0) &&
            order_fields_valid(out->fields, /* patch= */ false) && out->status <= ORDER_EXPIRED &&
            out->places_count <= ORDER_SEATS_MAX &&
            (out->expires_ms != 0) == (out->status == ORDER_HELD);

@@ -226,6 +226,7 @@ static int load_order(struct store_loader *l, const struct order_item *item,
     o->changed_ms = item->changed_ms;
     loader_note_time(l, item->changed_ms);
     o->index = item->index;
+    o->stamp_distance = item->stamp_distance;
     o->price = item->price;
     o->policy = item->policy;
     o->status = item->status;

@@ -4,14 +4,6 @@ local erasures = require "features.erasures.erasures"
 local helpers = require "engine.order_helpers"
 local stored_data = require "engine.stored_data"
 
---- Returns the request's page size, and rejects one that is out of range.
-local function limit_of(req)
-    if req.limit and (req.limit < 1 or req.limit > helpers.LIST_MAX) then
-        deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(helpers.LIST_MAX) }
-    end
-    return req.limit or helpers.LIST_MAX
-end
-
 --- Returns the command line that lists the next page of orders, which starts after the order with the ID `last`.
 --- `req.mine` is true if the current command is `my-orders` instead of `orders`.
 local function next_command(req, last)
@@ -31,8 +23,12 @@ end
 --- Returns one page of the orders that match the request's filters.
 local function orders(tx, req)
     local filter = { customer = req.customer, event = req.event, status = req.status,
-        since = req.since, after = req.after, limit = limit_of(req) }
-    local list, more = tx:orders(filter)
+        since = req.since, after = req.after, limit = helpers.page_size(req) }
+    local list, more, has_lost_place = tx:orders(filter)
+    if has_lost_place then
+        deny { code = "NOTFOUND", message = "the list cannot continue, because the order in --after is unknown",
+            hint = "start the list again without --after" }
+    end
     return helpers.list(list, more, more and next_command(req, list[#list].id))
 end
 
@@ -91,7 +87,7 @@ local function explain(tx, req)
         policy = { version = version, time = record and record.time, author = record and record.author,
             sha256 = record and record.sha256 },
         first_held_at = order.first_held_at, changed_at = order.changed_at,
-        changed_index = order.index, changed_policy = version_at(tx, order.changed_at),
+        changed_index = order.changed_index, changed_policy = version_at(tx, order.changed_at),
         current_policy = tx.policy.version, current_rules = rules_per_event,
     }
 end
@@ -133,6 +129,7 @@ local SINCE = { "since", "time", selects = true, meta = "TIME",
     help = "only orders that changed at or after this time" }
 local LIMIT = { "limit", "int", help = "the maximum number of orders, from 1 to 1000" }
 local AFTER = { "after", "string", means = "cursor", meta = "ORDER", help = "continue the list after this order" }
+local NO_LIST = "The event does not exist, or the order in `--after` has never existed or was deleted long ago."
 
 return {
     command {
@@ -162,7 +159,7 @@ return {
             { "customer", "customer", selects = true, help = "only orders of this customer" },
             EVENT, STATUS, SINCE, LIMIT, AFTER,
         },
-        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
+        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = NO_LIST },
         guest = { route = false, args = { "after", "min-index" }, customer = "customer", access = "operator",
             statuses = { "held", "booked", "cancelled" } },
         run = orders,
@@ -176,7 +173,7 @@ return {
             shop can use it for a customer's account page.]],
         args = { { "customer", "customer", help = "the customer's ID" } },
         options = { EVENT, STATUS, SINCE, LIMIT, AFTER },
-        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event does not exist." },
+        errors = { BADARG = "`--limit` is out of range.", NOTFOUND = NO_LIST },
         run = function(tx, req)
             req.mine = true
             return orders(tx, req)

@@ -169,6 +169,9 @@ bool order_field(lua_State *L, const struct object *o, int field)
     case FIELD_currency: return push_text(L, order_currency(s, order));
     case FIELD_metadata: return push_text(L, order_metadata(order));
     case FIELD_policy: lua_pushinteger(L, order->policy); return true;
+    case FIELD_changed_index:
+        lua_pushinteger(L, (lua_Integer)order_changed_index(order));
+        return true;
     case FIELD_index: lua_pushinteger(L, (lua_Integer)order->index); return true;
     case FIELD_unjudged: lua_pushboolean(L, order->unjudged); return true;
     case FIELD_event: { /* The event of the order's first ticket. */

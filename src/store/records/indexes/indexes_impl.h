@@ -8,10 +8,10 @@
 #include "store/indexes.h"
 #include "store/records/objects.h"
 #include "store/tables/sorted_set.h"
+#include "store/tables/stamps.h"
 
 #define EVENT_LANES      26 /* 13 classes of duration, each for closed and for open events. */
 #define ORDER_ID_BUCKETS (1u << 15)
-#define SLOTS_PER_STAMP  32
 #define TALLIES_KEPT     64
 
 struct indexes {
@@ -20,16 +20,10 @@ struct indexes {
     uint32_t events_in_lane[EVENT_LANES];
     uint32_t *order_buckets; /* The first slot of each bucket. NULL before the first order. */
     struct pool order_back_links;
-    /* For each SLOTS_PER_STAMP slots, a time after which none of their orders has changed. */
-    struct pool change_stamps;
+    struct stamps order_stamps, event_stamps;      /* By slot, and by the event's number. */
     struct event_tally *tallies[TALLIES_KEPT + 1]; /* The last one is for a small event. */
     uint64_t tally_uses;
 };
-
-static inline uint64_t *change_stamp(const struct indexes *x, uint32_t slot)
-{
-    return pool_at(&x->change_stamps, slot / SLOTS_PER_STAMP);
-}
 
 void event_index_init(struct store *s);
 void event_index_close(struct store *s);

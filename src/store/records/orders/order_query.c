@@ -8,6 +8,7 @@
 
 #include "base/work.h"
 #include "store/records/records.h"
+#include "store/removals.h"
 
 struct listing {
     const struct store *s;
@@ -37,7 +38,7 @@ static bool is_order_wanted(const struct order_filter *f, const struct order *o)
     if ((f->status >= 0 && o->status != f->status) || (only_live && !order_live(o))) {
         return false;
     }
-    return o->changed_ms >= f->since_ms &&
+    return o->changed_ms >= f->since_ms && order_changed_index(o) >= f->since_index &&
            (f->customer.len == 0 || span_eq(order_customer(o), f->customer)) &&
            (f->event == NULL || is_at_event(o, f->event->number));
 }
@@ -93,13 +94,14 @@ static uint32_t visit_shortcut(const struct listing *l, struct order_batch *b)
         }
         return l->heap->len;
     }
+    const struct stamps *stamps = &l->s->indexes.order_stamps;
+    const struct stamp since = { l->f->since_ms, l->f->since_index };
+    const uint32_t end = l->s->records.next;
     uint32_t count = 0;
-    for (uint32_t first = 0; first < l->s->records.next; first += SLOTS_PER_STAMP) {
-        if (*change_stamp(&l->s->indexes, first) >= l->f->since_ms) {
-            count += SLOTS_PER_STAMP;
-            for (uint32_t i = 0; b != NULL && i < SLOTS_PER_STAMP; i++) {
-                consider(l, b, first + i);
-            }
+    for (uint32_t first = 0; stamps_find(stamps, since, &first, end); first += STAMP_WIDTH) {
+        count += STAMP_WIDTH;
+        for (uint32_t i = 0; b != NULL && i < STAMP_WIDTH; i++) {
+            consider(l, b, first + i);
         }
     }
     return count;
@@ -109,9 +111,10 @@ static uint32_t visit_shortcut(const struct listing *l, struct order_batch *b)
  */
 static bool shortcut_pays(struct listing *l)
 {
-    /* Reading all stamps takes about as long as this many misses. */
-    uint32_t patience = l->heap != NULL ? 0 : l->s->records.next / (32 * SLOTS_PER_STAMP);
-    if (l->misses++ == patience && (l->heap != NULL || l->f->since_ms > 0)) {
+    /* Reading all coarse stamps takes about as long as this many misses. */
+    uint32_t patience = l->heap != NULL ? 0 : l->s->records.next / (32 * STAMP_COARSE_WIDTH);
+    bool has_shortcut = l->heap != NULL || l->f->since_ms > 0 || l->f->since_index > 0;
+    if (l->misses++ == patience && has_shortcut) {
         l->misses_max = visit_shortcut(l, NULL);
     }
     return l->misses > l->misses_max;
@@ -252,7 +255,28 @@ static bool event_has_fewer(const struct store *s, const struct order_filter *f)
     return false;
 }
 
-void store_orders(const struct store *s, const struct order_filter *f,
+uint32_t order_at_or_before(const struct store *s, uint64_t serial)
+{
+    uint32_t slot = s->order_first;
+    if (slot == 0 || record_at(s, slot)->serial > serial) {
+        return 0;
+    }
+    if (serial - record_at(s, slot)->serial > s->next_serial - serial) {
+        for (slot = s->order_last; record_at(s, slot)->serial > serial;) {
+            work_done += WORK_PER_RECORD;
+            slot = record_at(s, slot)->all_prev;
+        }
+        return slot;
+    }
+    for (uint32_t next = slot; next != 0 && record_at(s, next)->serial <= serial;) {
+        work_done += WORK_PER_RECORD;
+        slot = next;
+        next = record_at(s, slot)->all_next;
+    }
+    return slot;
+}
+
+bool store_orders(const struct store *s, const struct order_filter *f,
                   bool (*cb)(void *arg, const struct order *o), void *arg)
 {
     struct listing l = { .s = s, .f = f, .cb = cb, .arg = arg, .misses_max = UINT32_MAX };
@@ -262,9 +286,13 @@ void store_orders(const struct store *s, const struct order_filter *f,
     if (f->after.len > 0) {
         uint32_t slot = order_find(s, f->after);
         if (slot == 0) {
-            return;
+            uint64_t serial = store_removed_order_serial(s, f->after);
+            if (serial == 0) {
+                return false;
+            }
+            slot = order_at_or_before(s, serial);
         }
-        l.after = record_at(s, slot);
+        l.after = slot != 0 ? record_at(s, slot) : NULL;
     }
     if (f->customer.len > 0 && (f->event == NULL || !event_has_fewer(s, f))) {
         list_by_customer(&l);
@@ -273,4 +301,5 @@ void store_orders(const struct store *s, const struct order_filter *f,
     } else {
         list_all(&l);
     }
+    return true;
 }

@@ -46,7 +46,7 @@ static uint32_t *order_chain(const void *arg, uint32_t n) { return &record_at(ar
 bool orders_init(struct store *s)
 {
     pool_init(&s->records, &s->slab, sizeof(struct order_record));
-    pool_init(&s->indexes.change_stamps, &s->slab, sizeof(uint64_t));
+    stamps_init(&s->indexes.order_stamps, &s->slab);
     return table_init(&s->orders, &s->slab, TABLE_LOAD, order_hash_of, order_chain, s);
 }
 
@@ -69,6 +69,19 @@ uint32_t order_find(const struct store *s, struct span id)
         const struct order_record *r = record_at(s, n);
         /* `tag` holds a few bits of the ID's hash. Comparing it first avoids reading most IDs. */
         if (r->tag == tag_of_hash(hash) && span_eq(order_id(r->v), id)) {
+            return n;
+        }
+    }
+    return 0;
+}
+
+uint64_t order_id_hash(const struct order *o) { return id_hash(order_id(o)); }
+
+uint32_t order_find_serial(const struct store *s, uint64_t serial, uint64_t hash)
+{
+    struct table_search q = table_search(&s->orders, hash);
+    for (uint32_t n; (n = table_next(&q)) != 0;) {
+        if (record_at(s, n)->serial == serial) {
             return n;
         }
     }
@@ -112,6 +125,7 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
     }
     if (head != NULL) {
         memcpy(o, head, sizeof *o);
+        o->stamp_distance = 0; /* A new version gets a new index or a new stamp. */
     } else {
         memset(o, 0, sizeof *o);
     }
@@ -139,7 +153,7 @@ struct order *order_make_with_fields(struct store *s, const struct order *head, 
 uint32_t order_slot(struct store *s)
 {
     if (!pool_reserve(&s->records, 1) || !changed_slots_reserve(s) || !order_ids_reserve(s) ||
-        !pool_reserve(&s->indexes.change_stamps, s->records.next / SLOTS_PER_STAMP + 1)) {
+        !stamps_reserve(&s->indexes.order_stamps, s->records.next)) {
         return 0;
     }
     uint32_t slot = pool_get(&s->records);
@@ -256,8 +270,8 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     s->changed_last = to != NULL ? slot : 0;
     mark_slot_changed(s, slot);
     if (to != NULL) {
-        uint64_t *stamp = change_stamp(&s->indexes, slot);
-        *stamp = to->changed_ms > *stamp ? to->changed_ms : *stamp;
+        stamps_raise(&s->indexes.order_stamps, slot,
+                     (struct stamp){ to->changed_ms, order_changed_index(to) });
         if (heap_of(s, to) != NULL) {
             heap_insert(s, heap_of(s, to), slot);
         }
