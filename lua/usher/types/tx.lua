@@ -48,6 +48,7 @@ function Tx:order(id) end
 ---@param filter OrderFilter Selects the orders.
 ---@return Order[] orders The matching orders.
 ---@return true|nil more True if more orders match than were returned.
+---@return true|nil lost True if the order `after` has never existed or was deleted long ago. Nothing is listed then.
 function Tx:orders(filter) end
 
 --- Iterates over all matching orders, however many there are:
@@ -824,6 +825,12 @@ function Tx:settlement_of(f) end
 ---@param limit integer The maximum number of values, at least 1.
 ---@return string[] values As JSON, and unsorted.
 function Tx:attribute_values(name, limit) end
+
+--- Reads a page of the feed. It is rejected in a command that writes.
+---@param cursor string|nil The `cursor` of the previous page.
+---@param limit integer The maximum number of changes, from 1 to 1,000.
+---@return table page The response of `feed`.
+function Tx:feed(cursor, limit) end
 
 --- Looks up keys in the index that src/store/indexes.h describes.
 ---@param prefix string What the keys begin with.

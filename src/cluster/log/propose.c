@@ -28,6 +28,7 @@
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
 #include "cluster/core/feature.h"
+#include "cluster/core/leader_number.h"
 #include "cluster/core/level_hold.h"
 #include "cluster/core/peers.h"
 #include "cluster/log/log_state.h"
@@ -321,6 +322,7 @@ static int propose_batch(struct cluster *c, struct buf *entry, bool internal, st
     struct log_state *state = c->log_state;
     ASSERT(state->batch);
     state->batch = false;
+    leader_number_record(c, entry);
     int rv = check_entry(c, entry, e);
     if (rv != 0) {
         buf_free(entry);
