@@ -377,6 +377,12 @@ static int store_written(lua_State *L)
     return 2;
 }
 
+static int store_effects(lua_State *L)
+{
+    house_push_span(L, buf_span(&check_store(L)->copy.effects));
+    return 1;
+}
+
 /* store:plugins([with_files]) returns the records of the installed plugins. */
 static int store_plugins(lua_State *L)
 {
@@ -391,7 +397,11 @@ static int store_expire(lua_State *L)
 {
     struct state_copy *c = house_check_copy(L, 1, 2);
     c->expired = 0;
-    state_copy_pass_time(c, (uint64_t)luaL_checkinteger(L, 3));
+    uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 3);
+    buf_clear(&c->effects);
+    c->joins_effects = lua_toboolean(L, 4);
+    state_copy_pass_time(c, now_ms);
+    c->joins_effects = false;
     struct error e;
     if (policy_failed(c->policy, &e)) {
         return luaL_error(L, "%s", e.message);
@@ -534,6 +544,7 @@ static const luaL_Reg store_methods[] = { { "run", store_run },
                                           { "undo", store_undo },
                                           { "changed_events", store_changed_events },
                                           { "written", store_written },
+                                          { "effects", store_effects },
                                           { "plugins", store_plugins },
                                           { "expire", store_expire },
                                           { "record", store_record_policy },

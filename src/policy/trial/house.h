@@ -19,11 +19,13 @@
  * - run(vm, args, now_ms, user) runs a command in its own log entry. The user is {name=, access=,
  *   roles={...}}. It returns true, json, order, order2 or false, code, message, hint, fields.
  *   A repeated request ID runs again, unless the user has `remembers_requests`.
- * - expire(vm, now_ms) expires the holds that are due and returns their number.
+ * - expire(vm, now_ms[, as_one_write]) expires the holds that are due and returns their number.
+ *   With `as_one_write`, emits(), written() and effects() then describe all that it has done.
  * - record(bundle, version, now_ms, author, sha256) stores a policy as `policy deploy` does.
  * - emits() returns the list of {name=, json=} that the last command emitted.
  * - written() returns the JSON text, or "", by each key that the last command set or deleted.
  *   Its second result is whether that command changed anything.
+ * - effects() returns the encoded effects of the last write.
  * - commands(vm) returns the definitions of all transaction commands, each as JSON.
  * - mark() returns a savepoint, and undo(savepoint) undoes everything that has happened since.
  * - changed_events() returns the set of the IDs of the events that have changed since the first

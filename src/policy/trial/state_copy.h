@@ -15,6 +15,7 @@ struct state_copy {
     struct policy *policy;
     bool ignores_request_ids; /* If true, a repeated request runs again. */
     bool keeps_undo;          /* Entries stay uncommitted, and `changes` needs `measures`. */
+    bool joins_effects;       /* A new entry adds to `effects`, and does not replace them. */
     struct call call;
     struct policy_response response; /* The response to the latest command. */
     struct buf effects;              /* The encoded effects of the latest log entry or trial. */
