@@ -111,7 +111,7 @@
 ---@field also? Event[] Further events at which the same seats must be free. Their seats are not returned.
 ---@field types? string[] The ticket type of each person, with `""` for none. If `types` is omitted, seats are checked
 --- and priced without a ticket type. The search then ignores a `BADARG` error from the price function, because the
---- command can still assign types afterwards.
+--- command can still assign types afterwards. If the rules reject the people in this sequence, the search tries others.
 ---@field hold? integer|string Evaluate the seats as a hold of this duration, such as `"15m"`. By default they are
 --- evaluated as a booking.
 ---@field leaves? SeatLike[] When an order moves, the seats or standing places that it gives up. The search treats these

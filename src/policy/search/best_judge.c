@@ -1,5 +1,6 @@
 /* Evaluates the candidate blocks of tx:best with the rules, price functions and score function. */
 #include <lauxlib.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "policy/rules/rules.h"
@@ -8,6 +9,10 @@
 
 /* The share of the request's budget that a guest's search may spend on rejected blocks. */
 #define GUEST_SEARCH_PERCENT 50
+/* A rejected block is tried with up to this many other seatings of its ticket types. That covers
+ * six people of three types. The search does so only within this share of the request's budget. */
+#define SEATINGS_MAX         120
+#define SEATINGS_PERCENT     30
 
 /* Pushes and returns a list of the seats in s->block, the block that the search is trying. Each
  * seat is listed once for each requested event. [-0, +1] */
@@ -141,14 +146,11 @@ static void push_rejection(const struct search *s, struct places *seats)
     lua_settop(L, ask + 1);
 }
 
-/* Returns true if the rules and price functions accept the current candidate block of seats, and
- * counts the rejection otherwise. */
-static bool evaluate_block(struct search *s)
+/* Returns true if the rules and price functions accept person i on the seat s->block[i]. Otherwise
+ * counts the rejection if `counts` is true. */
+static bool evaluate_seating(struct search *s, bool counts)
 {
     lua_State *L = s->L;
-    if (!s->verb_has_rules && !s->priced) {
-        return true;
-    }
     int top = lua_gettop(L);
     struct places *block = push_places(s);
     /* `seats` is what the order would have: the block plus any tickets that the order keeps. */
@@ -163,11 +165,99 @@ static bool evaluate_block(struct search *s)
     rules_push_ask(L, &ask);
     push_rejection(s, seats);
     bool ok = lua_isnil(L, -1);
-    if (!ok) {
+    if (!ok && counts) {
         count_rejection(s);
     }
     lua_settop(L, top);
     return ok;
+}
+
+static int compare_types(const void *a, const void *b)
+{
+    const struct span *one = a, *other = b;
+    if (one->len != other->len) {
+        return one->len < other->len ? -1 : 1;
+    }
+    return one->len > 0 ? memcmp(one->data, other->data, one->len) : 0;
+}
+
+static void exchange_types(struct span *a, struct span *b)
+{
+    struct span first = *a;
+    *a = *b;
+    *b = first;
+}
+
+/* Puts the types into their next lexicographic permutation. Returns false after the last. */
+static bool next_seating(struct span *types, uint32_t count)
+{
+    uint32_t tail = count - 1, larger = count - 1;
+    while (tail > 0 && compare_types(&types[tail - 1], &types[tail]) >= 0) {
+        tail--;
+    }
+    if (tail == 0) {
+        return false;
+    }
+    while (compare_types(&types[tail - 1], &types[larger]) >= 0) {
+        larger--;
+    }
+    exchange_types(&types[tail - 1], &types[larger]);
+    for (uint32_t i = tail, k = count - 1; i < k; i++, k--) {
+        exchange_types(&types[i], &types[k]);
+    }
+    return true;
+}
+
+/* Fills s->block so that seats[i] goes to a person with the type seating[i]. Returns whether that
+ * differs from the sequence of `seats`. */
+static bool seat_people(struct search *s, const uint32_t *seats, const struct span *seating)
+{
+    bool is_seated[ORDER_SEATS_MAX] = { false }, differs = false;
+    for (uint32_t i = 0; i < s->count; i++) {
+        uint32_t person = 0;
+        while (is_seated[person] || !span_eq(s->types[person], seating[i])) {
+            person++;
+        }
+        is_seated[person] = true;
+        s->block[person] = seats[i];
+        differs = differs || person != i;
+    }
+    return differs;
+}
+
+/* Tries the other ways to seat the party's ticket types in s->block, in a sequence that does not
+ * depend on how the request lists them. Leaves s->block as it was unless one is accepted. */
+static bool evaluate_other_seatings(struct search *s)
+{
+    lua_State *L = s->L;
+    bool found = false;
+    uint32_t *seats = lua_newuserdatauv(L, s->count * sizeof *seats, 0);
+    struct span *seating = lua_newuserdatauv(L, s->count * sizeof *seating, 0);
+    memcpy(seats, s->block, s->count * sizeof *seats);
+    memcpy(seating, s->types, s->count * sizeof *seating);
+    qsort(seating, s->count, sizeof *seating, compare_types);
+    for (int n = 0; n < SEATINGS_MAX && sandbox_used(sandbox_of(L)) < SEATINGS_PERCENT; n++) {
+        sandbox_charge(L, 16 + (uint64_t)s->count * s->count / 16);
+        found = seat_people(s, seats, seating) && evaluate_seating(s, /*counts=*/false);
+        if (found || !next_seating(seating, s->count)) {
+            break;
+        }
+    }
+    if (!found) {
+        memcpy(s->block, seats, s->count * sizeof *seats);
+    }
+    lua_pop(L, 2);
+    return found;
+}
+
+/* Returns true if the rules and price functions accept the party in the current candidate block of
+ * seats, and counts the rejection otherwise. It may reorder s->block. */
+static bool evaluate_block(struct search *s)
+{
+    if (!s->verb_has_rules && !s->priced) {
+        return true;
+    }
+    return evaluate_seating(s, /*counts=*/true) || (s->types != NULL && evaluate_other_seatings(s));
 }
 
 void best_push_block(const struct search *s)
