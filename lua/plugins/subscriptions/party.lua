@@ -1,5 +1,6 @@
 -- What a renewal carries over besides the numbered seats: their ticket types, and the standing places.
 local prices = require "prices"
+local subscriptions = require "subscriptions"
 local texts = require "phrases"
 
 local M = {}
@@ -9,10 +10,10 @@ local M = {}
 --- Returns the types of an order's seats in the order of their labels, with "" for the full price, and its standing
 --- places. They are those that it has on most dates, because single ones may have been changed.
 ---@param order Order
----@param since? integer Leaves out the dates that had begun by then, unless all had.
+---@param subscription Subscription Only its current dates count, unless it has none.
 ---@return string[]? types
 ---@return StandingPlaces? standing
-function M.of(order, since)
+function M.of(order, subscription)
     local dates, by_event, votes, best = {}, {}, {}, { size = 0, votes = 0 }
     for _, place in ipairs(order.seats) do
         local date = by_event[place.event] or { size = 0, places = {} }
@@ -30,7 +31,7 @@ function M.of(order, since)
                 place.seat and (place.type or "") or { label = place.label, count = place.count, type = place.type })
         end
         local key = json.encode { types, standing }
-        local is_current = (date.places[1].event.starts_at or math.huge) > (since or 0)
+        local is_current = subscriptions.is_current(subscription, date.places[1].event)
         votes[key] = (votes[key] or 0) + (is_current and #dates or 1)
         if votes[key] > best.votes or votes[key] == best.votes and date.size > best.size then
             best = { size = date.size, votes = votes[key], types = table.concat(types) ~= "" and types or nil,

@@ -98,7 +98,7 @@ local function cancel(tx, req)
     local subscription = is_subscriber and subscriptions.of(tx, order)
     if subscription then
         if order.status == "booked" then
-            subscriptions.remove_person(tx, subscription, usual)
+            subscriptions.remove_person(tx, order, subscription, usual)
             subscription.status = is_everyone and "cancelled" or subscription.status
             lower_advertised(subscription.advertised or {}, usual.type, total - tx:terms(order).total)
         end
@@ -150,7 +150,7 @@ local function change(tx, req)
     tx:correct_tickets(req.order, changes, req.reason)
     local subscription = assert(subscriptions.of(tx, req.order))
     if moved then note_move(subscription, moved.place, moved.only) end
-    subscription.changed_at = tx.now
+    subscriptions.note_change(tx, req.order, subscription)
     tx:records "subscription":put(req.order.id, subscription)
     return { message = words.person_changed }
 end

@@ -89,7 +89,7 @@ local function invite(tx, work, subscription)
     if seats ~= claim.seats then claim.wishes = {} end
     claim.since, claim.seats = subscription.since, seats
     party.release(tx, work, claim)
-    claim.types, claim.standing = party.of(order, subscription.changed_at)
+    claim.types, claim.standing = party.of(order, subscription)
     secure(tx, work, claim.seats)
     party.secure(tx, work, claim)
     tx:records "claim":put(order.id, claim)

@@ -6,6 +6,7 @@ local prices = require "prices"
 local roster = require "roster"
 local shares = require "shares"
 local texts = require "phrases"
+local tickets = require "usher.tickets"
 
 local M = {}
 
@@ -22,6 +23,7 @@ local ENDED_MS = 100 * 86400000 -- A late payment or a restored event can bring 
 ---@field seats? string The labels of the numbered seats, with spaces between them. A pass has none.
 ---@field roster? Roster Whose ticket is whose.
 ---@field changed_at? integer When staff last changed a person. A renewal goes by the dates after that.
+---@field used_dates? table<string, true> The dates that had been used by then, whatever their start.
 ---@field standing? integer How many standing places it has on each date.
 ---@field prices? SeriesPrices Those of the series, until it is booked or staff change its seats.
 ---@field sold_prices? SeriesPrices Those of the series at the sale, for corrections. Older records have none.
@@ -110,12 +112,35 @@ function M.seats(events, labels)
     return seats
 end
 
---- Returns the seats that an order has at each event, in the form of `Subscription.seats`. `since` leaves out the
---- events that had begun by then.
-local function seats_by_event(order, since)
+--- Records that staff have changed or removed a person, which has left the tickets of past and used dates as they were.
+---@param tx Tx
+---@param order Order
+---@param subscription Subscription The caller stores it.
+function M.note_change(tx, order, subscription)
+    local used, dates, position = tickets.used(tx, order), {}, 0
+    for _, place in ipairs(order.seats) do
+        for i = position + 1, position + place.count do
+            if used[i] then dates[place.event.id] = true end
+        end
+        position = position + place.count
+    end
+    subscription.changed_at, subscription.used_dates = tx.now, next(dates) and dates or nil
+end
+
+--- Returns whether the tickets for an event show the party as it has been since staff last changed it.
+---@param subscription Subscription
+---@param event Event
+---@return boolean
+function M.is_current(subscription, event)
+    if (subscription.used_dates or {})[event.id] then return false end
+    return (event.starts_at or math.huge) > (subscription.changed_at or 0)
+end
+
+--- Returns the seats that an order has at each current event, in the form of `Subscription.seats`.
+local function seats_by_event(order, subscription)
     local labels, out = {}, {}
     for _, place in ipairs(order.seats) do
-        if place.seat and (place.event.starts_at or math.huge) > (since or 0) then
+        if place.seat and M.is_current(subscription, place.event) then
             local id = place.event.id
             labels[id] = labels[id] or {}
             table.insert(labels[id], place.label)
@@ -134,7 +159,7 @@ end
 ---@param series Series
 ---@return string
 function M.usual_seats(order, subscription, series)
-    local best, by_event = assert(subscription.seats), seats_by_event(order, subscription.changed_at)
+    local best, by_event = assert(subscription.seats), seats_by_event(order, subscription)
     local counts = { [best] = 0.5 } -- The seats that were bought win a tie.
     for _, id in ipairs(series.dates) do
         local seats = by_event[id] or assert(subscription.seats)
@@ -159,7 +184,8 @@ function M.begin(tx, order, series, since)
         for _, place in ipairs(order.seats) do
             standing = standing + (place.area and place.event == first and place.count or 0)
         end
-        subscription.seats, subscription.size = seats_by_event(order)[first.id] or "", M.ticket_count(order)
+        subscription.seats = seats_by_event(order, subscription)[first.id] or ""
+        subscription.size = M.ticket_count(order)
         subscription.standing = standing > 0 and standing or nil
         subscription.prices, subscription.sold_prices = series.prices, series.prices
         add_price_lines(tx, order, subscription)
@@ -289,15 +315,16 @@ end
 
 --- Records that the person with the usual place `place` has left a subscription.
 ---@param tx Tx
+---@param order Order
 ---@param subscription Subscription The caller stores it.
 ---@param place Place
-function M.remove_person(tx, subscription, place)
+function M.remove_person(tx, order, subscription, place)
     local labels, standing = {}, (subscription.standing or 0) - (place.area and 1 or 0)
     for label in assert(subscription.seats):gmatch "%S+" do
         labels[#labels + 1] = label ~= place.label and label or nil
     end
     subscription.seats, subscription.standing = table.concat(labels, " "), standing > 0 and standing or nil
-    subscription.changed_at = tx.now
+    M.note_change(tx, order, subscription)
     subscription.status = not (labels[1] or subscription.standing) and "cancelled" or nil
 end
 
@@ -342,7 +369,7 @@ local function split_persons(tx, order, subscription, part)
         if not staying[key] and places[2] or has_all_to_come then
             local place = recorded_place(subscription, places)
             if place.area then new.standing = (new.standing or 0) + 1 else labels[#labels + 1] = place.label end
-            M.remove_person(tx, subscription, place)
+            M.remove_person(tx, order, subscription, place)
         end
     end
     if not (labels[1] or new.standing) then return end
