@@ -2,6 +2,7 @@
 -- One of the kind "dated" is sold as the item ID.EVENT, so that each date has its own stock and refunds it when it is
 -- called off.
 local crypto = require "usher.crypto"
+local money = require "usher.money"
 
 local M = {}
 
@@ -107,7 +108,9 @@ local function move_item(tx, order, item, offer, event)
     end
     tx:add_item(order, { item = M.dated_id(offer, event), event = event.id, text = item.text, price = item.price,
         count = item.count, taxes = taxes[1] and taxes, refundable = item.refundable })
-    tx:remove_item(order, { item = item.item, price = item.price, count = item.count }, { refund_fees = true })
+    -- The new item replaces the old one, so the venue keeps nothing of that, but all that it has kept before.
+    local options = not item.refundable and { venue = true, refund_fees = true, keep = money.kept(order) } or nil
+    tx:remove_item(order, { item = item.item, price = item.price, count = item.count }, options)
 end
 
 --- The hook `reseat`. If all tickets are now for one date, the extras of the dates that they left follow them, as far
