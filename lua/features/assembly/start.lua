@@ -29,7 +29,8 @@ local M = {}
 ---@field refund_to_card? fun(tx: Tx, order: Order, entry: table) Runs once, before the `refund` hooks.
 ---@field pay_with_cards? fun(tx: Tx, order: Order) Runs when the price of a hold has risen.
 ---@field free_codes? fun(tx: Tx, order: Order) Runs when an order has lost tickets, before a hook that may fail.
----@field has_discount_ended? fun(tx: Tx, order: Order, text: string): boolean Whether added tickets lack a code's line.
+--- Whether a moved or added ticket goes without a code's line.
+---@field withholds_discount? fun(tx: Tx, order: Order, text: string, place: Place, was_entitled: boolean): boolean
 ---@field used_value? fun(tx: Tx, order: Order): function Runs before an order with a balance is cancelled.
 ---@field return_fees? function Exists if some ruleset has a `return_fee`.
 

@@ -7,8 +7,6 @@ local plugins = require "engine.active_plugins"
 
 local M = {}
 
-local LAPSES = 1 << 12 -- A flag of a stored charge.
-
 local function tickets_of(places)
     local tickets = {}
     for _, place in ipairs(places) do
@@ -42,7 +40,7 @@ end
 ---@return boolean
 function M.are_needed(tx, order)
     local terms, counts = tx:terms(order), {}
-    if tx:order_field(order, "sold_as") then return true end
+    if tx:order_field(order, "sold_as") or tx:order_field(order, "return_terms") then return true end
     for _, ticket in ipairs(terms.tickets) do
         if ticket.set_prices then return true end
         for k = 1, #ticket.shares, 2 do counts[ticket.shares[k]] = (counts[ticket.shares[k]] or 0) + 1 end
@@ -64,19 +62,8 @@ function M.begin_correction(tx, order, origins, categories)
     return order_features.begin_correction(tx, order, origins)
 end
 
---- Returns whether a booking has a line that a ticket loses when it moves to another price, such as that of a series.
----@param tx Tx
----@param order Order
----@return boolean
-function M.has_lapsing_line(tx, order)
-    for _, charge in ipairs(order.status == "booked" and tx:order_field(order, "charges") or {}) do
-        if (charge.flags or 0) & LAPSES ~= 0 then return true end
-    end
-    return false
-end
-
 --- Calls `begin_correction` if a move gives tickets another type within their event and category. If they only get
---- other seats there, it tells the plugins, so that a rise of the list's price does not end a series' price.
+--- other seats there, it tells the plugins, so that booked tickets keep their prices and get no new discount.
 ---@param tx Tx
 ---@param order Order
 ---@param places table[] The tickets after the move.
@@ -92,7 +79,7 @@ function M.begin_retyping(tx, order, places, origins)
         has_new_seat = has_new_seat or is_alike and old.label ~= (new.seat or new.area).label
     end
     if has_new_type then return M.begin_correction(tx, order, kept) end
-    if has_new_seat and M.has_lapsing_line(tx, order) then
+    if has_new_seat and order.status == "booked" then
         plugins.announce(tx, order, "correcting", { origins = kept })
     end
 end

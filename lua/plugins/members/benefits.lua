@@ -292,25 +292,33 @@ end
 ---@param order Order
 ---@param origins (integer|false)[]
 function M.begin_correction(tx, order, origins)
-    if order.status ~= "booked" or not tx:records "use":get(order.id) then return end
+    if order.status ~= "booked" then return end
     local tickets, before = tickets_of(tx, order), {}
     for position, origin in ipairs(origins) do
         local old = tickets[origin]
-        if not old then return end
-        before[position] = { key = old.key, amount = old.amount, type = old.place.type }
+        before[position] = old ~= nil and { key = old.key, amount = old.amount, type = old.place.type }
     end
     tx:set(CORRECTING .. order.id, before)
 end
 
 --- Remembers the discounts that have lapsed in a change of type. Returns the set of the positions of the tickets that
---- have a claim to one, or nil after any other change.
+--- have a claim to one, or nil after any other change. The second result has those that have at most an equal seat.
 local function end_correction(tx, order, use)
-    local before, claims, has_new_type = tx:get(CORRECTING .. order.id), {}, false
-    if not before then return nil end
+    local before, claims, unchanged = tx:get(CORRECTING .. order.id), {}, {}
+    if not before then return nil, unchanged end
     tx:set(CORRECTING .. order.id, nil)
-    local tickets = tickets_of(tx, order)
-    for position, one in ipairs(tickets) do has_new_type = has_new_type or one.place.type ~= before[position].type end
-    if not has_new_type then return nil end
+    local tickets, has_new_type, has_moved = tickets_of(tx, order), false, false
+    for position, one in ipairs(tickets) do
+        local old = before[position]
+        if not old then
+            has_moved = true
+        elseif one.place.type ~= old.type then
+            has_new_type = true
+        else
+            unchanged[position] = one.key == old.key
+        end
+    end
+    if has_moved or not has_new_type or not next(use) then return nil, unchanged end
     for position, one in ipairs(tickets) do
         local old = before[position]
         claims[position] = old.amount ~= nil or one.key ~= old.key and (use.former or {})[one.key] ~= nil
@@ -320,19 +328,24 @@ local function end_correction(tx, order, use)
 end
 
 --- The hook `reseat`. In a booking, a moved or added ticket gets today's discount, and one of another type that of the
---- sale, even if the membership has ended. Unless tickets have moved, the dearest get it, as in a sale.
+--- sale, even if the membership has ended. One on an equal seat stays as it was. Unless tickets have moved, the
+--- dearest get the discount, as in a sale.
 ---@param tx Tx
 ---@param order Order
 ---@param gone Place[]
 function M.follow_move(tx, order, gone)
     if order.status == "held" then return M.add_discount(tx, order) end
     local use, id, today = tx:records "use":get(order.id) or {}, current_id(tx, order), memberships.terms(tx).percent
-    local claims = end_correction(tx, order, use)
+    local claims, unchanged = end_correction(tx, order, use)
     if use.excluded or not (order.seats[1] and (id or claims and use.membership)) then return end
     local is_first = not claims and discount_total(tx, order) == 0
     if id and not gone[1] and use.percent and (claims or today >= use.percent) then yield_to_dearer(tx, order, use) end
-    local has_given = complete_discount(tx, order, use, { as_sold = claims ~= nil, rounds_alone = gone[1] ~= nil,
-        accepts = claims and not id and function(one) return claims[one.position] end or nil })
+    local function accepts(one)
+        if not claims then return not unchanged[one.position] end
+        return id or claims[one.position]
+    end
+    local has_given = complete_discount(tx, order, use,
+        { as_sold = claims ~= nil, rounds_alone = gone[1] ~= nil, accepts = accepts })
     if has_given then use.membership, use.lost = id or use.membership, nil end
     if is_first and discount_total(tx, order) > 0 then use.percent, use.former = today, nil end
     if use.membership then tx:records "use":put(order.id, use) end

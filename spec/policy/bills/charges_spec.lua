@@ -74,14 +74,15 @@ describe("charges", function()
         assert.same({ "Shipping 1*500=500" }, bill(h:order "o"))
     end)
 
-    it("keep their original amounts after a policy change, until the order moves", function()
+    it("keep their original amounts after a policy change, until the ticket changes", function()
         local h = house(CHARGES)
         h:play "o = book 1 ann A1 A2"
         h:deploy [[return policy { price = function() return 5000 end, charges = { { text = "New", price = 9 } } }]]
         h:grants("cancel $o A1", { price = 1350 })
         assert.same({ "Booking fee 1*150=150 kept", "Service 1*200=200", "VAT 7 %, included 1*0=0 of it 88" },
             bill(h:order "o"))
-        h:grants("move $o A2 A3", { price = 5009 }) -- A move uses the current policy.
+        h:grants("move $o A2 A3", { price = 1350 })
+        h:grants("move $o A3 A3=child", { price = 5009 }) -- Another ticket gets the current policy.
         assert.same({ "New 1*9=9" }, bill(h:order "o"))
     end)
 

@@ -177,7 +177,7 @@ describe("personal details", function()
         h:grants("forget " .. GUEST)
         local order = h:grants("order " .. id)
         assert.same({}, { order.contact, order.answers, order.ticket_answers })
-        h:grants("move " .. id .. " A1 A2", { price = 1600 })
+        h:grants("move " .. id .. " A1 A2=child", { price = 1600 }) -- It is priced again, without its data.
     end)
 
     it("are checked", function()

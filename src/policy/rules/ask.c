@@ -111,6 +111,7 @@ void rules_push_ask(lua_State *L, const struct ask *ask)
     if (ask->order != 0) { /* ask->order is a stack index. */
         lua_pushvalue(L, ask->order);
         lua_setfield(L, -2, "order");
+        set_places(L, ask->before, "seats_before");
     }
     if (ask->until_ms != 0) {
         lua_pushinteger(L, (lua_Integer)ask->until_ms);

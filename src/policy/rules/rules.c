@@ -329,9 +329,9 @@ static struct span type_for_policy(lua_State *L, struct span type)
     return is_from_plugin ? SPAN_EMPTY : type;
 }
 
-/* Returns the price of one ticket of place `i` of `all`. The policy sets it, and plugins may then
- * adjust it. `ask` is the stack index of the request table. */
-static int64_t price_ticket(lua_State *L, int ask, const struct ruleset *set,
+/* Returns today's price of one ticket of place `i` of `all`. The policy sets it, and plugins may
+ * then adjust it. `ask` is the stack index of the request table. */
+static int64_t todays_price(lua_State *L, int ask, const struct ruleset *set,
                             const struct places *all, uint32_t i)
 {
     struct policy *p = vm_of(L);
@@ -350,6 +350,43 @@ static int64_t price_ticket(lua_State *L, int ask, const struct ruleset *set,
         lua_pop(L, 1);
     }
     return ticket_price;
+}
+
+/* The argument `price_of` of engine/ended_types.lua. */
+static int todays_price_entry(lua_State *L)
+{
+    lua_createtable(L, 1, 0);
+    lua_pushvalue(L, 2);
+    lua_rawseti(L, -2, 1);
+    const struct places *one = places_read(L, lua_gettop(L), NULL);
+    const struct ruleset *set = ruleset_of(L, vm_event(L, one->place[0].event));
+    lua_pushinteger(L, set->price != LUA_NOREF ? todays_price(L, 1, set, one, 0) : 0);
+    return 1;
+}
+
+static bool has_order(lua_State *L, int ask)
+{
+    lua_pushliteral(L, "order");
+    bool found = lua_rawget(L, ask) != LUA_TNIL;
+    lua_pop(L, 1);
+    return found;
+}
+
+/* Like todays_price(), but an order may keep a ticket whose type is no longer sold. */
+static int64_t price_ticket(lua_State *L, int ask, const struct ruleset *set,
+                            const struct places *all, uint32_t i)
+{
+    if (all->type[i].len == 0 || !has_order(L, ask)) {
+        return todays_price(L, ask, set, all, i);
+    }
+    vm_push_builtin_function(L, "engine.ended_types", "price");
+    lua_pushvalue(L, ask);
+    object_push_place(L, &all->place[i], all->type[i], place_data(all, i));
+    lua_pushcfunction(L, todays_price_entry);
+    rules_call(L, 3, 1);
+    int64_t price = lua_tointeger(L, -1);
+    lua_pop(L, 1);
+    return price;
 }
 
 /* Returns the price of the standing ticket `n` of place `i`, counted from 0. Sets `*is_own` if the

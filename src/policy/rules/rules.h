@@ -21,7 +21,9 @@ struct ask {
     const struct places *seats;  /* All tickets of the order after the request. */
     const struct places *gains;  /* The tickets that the request adds. */
     const struct places *leaves; /* The tickets that the request releases, or NULL. */
-    uint64_t until_ms;           /* The expiry time if the request is for a hold, or 0. */
+    const struct places
+        *before;       /* The order's former tickets if it has changed already, or NULL. */
+    uint64_t until_ms; /* The expiry time if the request is for a hold, or 0. */
     /* The number of seats that tx:best is searching for. It is 0 once the seats are chosen. */
     uint32_t count;
     /* For a request to join a waiting list (VERB_WAIT): the event, and the number of tickets. */

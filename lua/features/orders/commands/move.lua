@@ -47,7 +47,7 @@ end
 --- Calls tx:move for the results of read_pairs. Returns true if the answers have followed their tickets.
 local function move_pairs(tx, order, places, from, to)
     local ticket_origins = require "features.bills.ticket_origins"
-    if not to[2] and to[1].type == from[1].type and not ticket_origins.has_lapsing_line(tx, order) then
+    if not to[2] and to[1].type == from[1].type and order.status == "held" then
         tx:move(order, places)
         return false
     end
@@ -298,7 +298,8 @@ return {
         example = "move 7H2K A1 B1",
         description = [[Replaces seats of a held or booked order in one step. Give the seats in pairs, each with the old
             seat followed by the new one. The old seat of one pair may be the new seat of another. Ticket types and
-            check-ins move with the seats. The moved tickets get today's prices.
+            check-ins move with the seats. A booked ticket that keeps its event, category and type keeps its terms, and
+            costs only the difference between today's prices of the two seats. Other moved tickets get today's prices.
 
             To exchange tickets for another date, name the new seats with their event, as in `move 7H2K A1 2:A1`. With
             `--method`, the price difference is recorded as paid or refunded. Without `--method`, the difference remains

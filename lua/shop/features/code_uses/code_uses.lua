@@ -322,7 +322,7 @@ function M.install(validated, specs)
     -- The engine calls this function and the next four (hooks_push_built_in() in src/policy/rules/rules.h).
     function validated.free_codes(tx, order) shrink(tx, order, nil, records.is_live(order) and order) end
     validated.refund_to_card, validated.pay_with_cards = gift_cards.refund, pay_with_cards
-    validated.has_discount_ended, validated.recount_codes = limits.has_discount_ended, recount
+    validated.withholds_discount, validated.recount_codes = limits.withholds_discount, recount
     -- If the policy has the key `codes`, also change all of the policy's named rulesets.
     for _, set in pairs(specs and validated.rulesets or {}) do sets[#sets + 1] = set end
     if not specs then -- An order keeps its codes when only its tickets at other events remain.

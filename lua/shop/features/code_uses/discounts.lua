@@ -1,6 +1,7 @@
 --- Turns an order's vouchers and passes into charges.
 local charges = require "engine.charges"
 local entered = require "features.code_uses.entered"
+local limits = require "features.code_uses.limits"
 local policy = require "engine.policy"
 local price_lists = require "features.price_data.price_lists"
 local records = require "features.code_uses.records"
@@ -100,6 +101,41 @@ function M.discounts_before(uses, is_first, own)
     return list
 end
 
+local function has_event(places, event)
+    for _, place in ipairs(places) do
+        if place.event == event then return true end
+    end
+    return false
+end
+
+--- Returns those of a booking's codes that are valid for one of `places` at `event`, or at any event if that is nil.
+--- In a move, the engine then decides for each ticket.
+local function covering(tx, uses, places, event)
+    return records.filter(uses, function(use)
+        for _, place in ipairs(places) do
+            if place.event == (event or place.event) and limits.covers(tx, use, place) then return true end
+        end
+        return false
+    end)
+end
+
+--- Returns the event whose charges have the fixed discounts per order of a booking. A move lists its new seats last,
+--- which must not pass these discounts to another event.
+local function first_event(tx, ask, uses)
+    local function fits(place)
+        for _, use in ipairs(uses) do
+            if use.amount and use.per == "order" and not limits.covers(tx, use, place) then return false end
+        end
+        return has_event(ask.seats, place.event)
+    end
+    for _, places in ipairs { ask.verb == "reseat" and ask.order.seats or {}, ask.seats } do
+        for _, place in ipairs(places) do
+            if fits(place) then return place.event end
+        end
+    end
+    return ask.seats[1].event
+end
+
 --- Returns a `charges` function that lists the discounts of an order's codes, followed by the policy's own charges.
 --- `own` is the policy's `charges` setting: a validated list, a function or nil. The discounts come first, so that
 --- taxes apply to the reduced price.
@@ -114,7 +150,12 @@ function M.with_discounts(own)
         if #uses == 0 or not charges.read(own_charges) then return own_charges end
         local is_shared = rawget(ask, "place_prices") ~= nil
         uses = without_idle(without_beaten(tx, uses, new, ask.seats), new, ask.seats, is_shared)
-        local list = M.discounts_before(uses, event == ask.seats[1].event, own_charges or {})
+        local first = ask.seats[1].event
+        if ask.order and ask.order.status == "booked" then
+            if not is_shared then first = first_event(tx, ask, uses) end
+            uses = covering(tx, uses, ask.seats, not is_shared and event or nil)
+        end
+        local list = M.discounts_before(uses, event == first, own_charges or {})
         if charges.count(list) > charges.MOST then
             policy.deny { code = "TOOBIG", message = "the order has too many codes" }
         end

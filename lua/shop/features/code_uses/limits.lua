@@ -25,6 +25,7 @@ end
 ---@field customer string
 ---@field places Place[]
 ---@field is_stored? boolean The order has these places already, with their terms.
+---@field swap? Ask The request, if it is a swap. The order then has `places` already.
 ---@field given? boolean True if the order is being transferred to `customer`.
 
 -- Counts how often the customer's other held or booked orders use a voucher or other code. A per-ticket code counts
@@ -138,16 +139,55 @@ local function has_ended(tx, use)
     return not code or code.kind ~= use.kind or period_problem(tx, code) ~= nil
 end
 
---- Returns that for the code whose line in the order has this text.
+--- Returns whether one of a booking's codes is valid at a place. A deleted code no longer says where it was.
+---@param tx Tx
+---@param use CodeUse
+---@param place Place
+---@return boolean
+function M.covers(tx, use, place)
+    local code = code_data.find(tx, use.code)
+    return not code or not M.event_problem(tx, use.code, code, { place })
+end
+
+--- Returns whether a ticket that a booking moves to `place`, or adds there, goes without the discount with this text.
 ---@param tx Tx
 ---@param order Order
 ---@param text string
+---@param place Place
+---@param was_entitled boolean Whether the ticket keeps its claim if the code has ended.
 ---@return boolean
-function M.has_discount_ended(tx, order, text)
+function M.withholds_discount(tx, order, text, place, was_entitled)
     for _, use in ipairs(records.uses_of(tx, order)) do
-        if use.text == text then return has_ended(tx, use) end
+        if records.has_text(use, text) then
+            if not M.covers(tx, use, place) then return true end
+            return not was_entitled and has_ended(tx, use)
+        end
     end
     return false
+end
+
+--- Returns those of `places` that exceed what `before` has in their events and categories.
+local function changed_places(before, places)
+    local left, changed = {}, {}
+    local function key_of(place) return place.event.id .. " " .. place.category end
+    for _, place in ipairs(before) do left[key_of(place)] = (left[key_of(place)] or 0) + place.count end
+    for _, place in ipairs(places) do
+        left[key_of(place)] = (left[key_of(place)] or 0) - place.count
+        if left[key_of(place)] < 0 then changed[#changed + 1] = place end
+    end
+    return changed
+end
+
+--- Returns the places at which a code must be valid. A booking is not judged again for the tickets that it has, and
+--- a ticket that it moves loses the discount of a voucher instead of being rejected.
+---@param request CodeRequest
+local function places_to_judge(request, use, is_new)
+    local order = request.order
+    if request.given then return {} end
+    if is_new or not order or order.status ~= "booked" then return request.places end
+    if request.swap then return changed_places(request.swap.leaves, request.swap.gains) end
+    if use.kind == "voucher" then return {} end
+    return changed_places(order.seats, request.places)
 end
 
 --- Returns whether a request adds tickets to a hold whose code would discount them. A hold is priced as a whole.
@@ -211,8 +251,7 @@ local function check_use(tx, request, use, is_new)
     end
     local problem
     if added_uses > 0 then problem = period_problem(tx, code) end
-    -- Check that the code is valid for the order's events. A transfer to another customer skips this check.
-    if not problem and not request.given then problem = M.event_problem(tx, use.code, code, request.places) end
+    problem = problem or M.event_problem(tx, use.code, code, places_to_judge(request, use, is_new))
     problem = problem or M.count_problem(tx, use, code, added_uses, tickets)
     if problem then return problem end
     local customer_gains_uses = added_uses > 0 or request.given
@@ -261,7 +300,8 @@ M.RULE = policy.rule {
                 return records.discount_of(order, use) > 0 or not records.is_exclusive(tx, use)
             end)
         end
-        local denial = check_uses(tx, { order = order, customer = ask.customer, places = ask.all }, uses, new)
+        local request = { order = order, customer = ask.customer, places = ask.all, swap = ask.exchange and ask }
+        local denial = check_uses(tx, request, uses, new)
         if denial then return nil, denial end
         return true
     end,

@@ -63,7 +63,8 @@ function M.counted_tickets(tx, places)
 end
 
 --- Returns the number of tickets at each event for which a live order uses a code. That follows the bill: a ticket
---- that staff have given away does not count, and neither does one of which a percentage takes nothing off.
+--- that staff have given away does not count. Neither does one of which a percentage takes nothing off, or one that
+--- has lost its discount in a move.
 ---@param tx Tx
 ---@param order Order
 ---@param use CodeUse
@@ -71,11 +72,13 @@ end
 function M.used_tickets(tx, order, use)
     local terms, position, places = tx:terms(order), 0, {}
     local function is_used(shares)
-        for k = 1, use.percent and #shares or 0, 2 do
+        for k = 1, use.text and #shares or 0, 2 do
             local charge = terms.charges[shares[k]]
-            if charge.source == "code" and M.has_text(use, charge.text) then return shares[k + 1] ~= 0 end
+            if charge.source == "code" and M.has_text(use, charge.text) then
+                return not use.percent or shares[k + 1] ~= 0
+            end
         end
-        return true
+        return not use.text
     end
     for _, place in ipairs(order.seats) do
         local count = 0

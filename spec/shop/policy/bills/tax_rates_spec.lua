@@ -71,7 +71,7 @@ it("a split leaves no tax on a ticket for a fee that goes to a ticket with anoth
     priced_house.add_production(h, "a", list(vat(19), fee), 1)
     local id = h:grants "book a-1 ann A1 A2".order
     h:grants { "set-price-list", "a", list(vat(7), fee) }
-    h:grants(("move %s A1 A3"):format(id))
+    h:grants(("move %s A1 B3"):format(id))
     local part = h:grants(("split %s A2"):format(id)).orders[2].order
     assert.same({ "VAT 7% 393", "VAT 19% 639" }, { taxes(h, id), taxes(h, part) })
 end)

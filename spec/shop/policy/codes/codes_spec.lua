@@ -148,7 +148,7 @@ describe("a voucher", function()
         h:play "a = book 1 ann A1 --code S\nb = book 1 bob A2 --code S"
         h:refuses("book 1 ann A3 --code S", { code = "LIMIT" })
         h:refuses("give $b ann", { code = "LIMIT" })
-        h:refuses("move $a A1 2:A1", { code = "DENIED" })
+        h:grants("move $a A1 2:A1 --dry-run", { price = 2000 })
         h:pass "1h"
         h:refuses("book 1 cid A3 --code S", { code = "DENIED" })
         h:grants("move $a A1 A4", { price = 1500 })

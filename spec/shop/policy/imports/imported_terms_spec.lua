@@ -56,7 +56,8 @@ describe("an import", function()
         it("of a single booking has paid both, so that a move is taxed on its difference", function()
             house:play "o = import-booking show-1 ann 7 A1 A2 --price 6001 --booked-at 2026-12-01T10:00Z --method card"
             local before = house:grants "bill $o".tax
-            house:grants("move $o A1 A3", { price = 7001 })
+            house:grants("move $o A1 A3", { price = 6001 })
+            house:grants("move $o A3 show-2:A3", { price = 7001 })
             assert.same({ 1200, 1400 }, { before, house:grants "bill $o".tax })
         end)
     end)

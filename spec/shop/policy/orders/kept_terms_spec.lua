@@ -145,12 +145,15 @@ describe("a change of type", function()
         costs("change-type $o A1=child", 2420)
     end)
 
-    it("uses the category that was bought, until the customer moves the ticket", function()
+    it("uses the category that was bought, until the customer moves the ticket to another date", function()
         h:grants { "set-price-list", "show", (priced.LIST:gsub('{"default":"20"}', '{"default":"20","best":"35"}')) }
         h:play("o = sell show-1 ann A1 --method cash\nmove-free $o A1 B1" .. WHY)
         costs("change-type $o B1=child", 2420)
         costs("change-type $o B1", 4620)
-        h:grants("move $o B1 B2", { price = 6820 })
+        h:grants("move $o B1 B2", { price = 4620 })
+        costs("change-type $o B2=child", 2420)
+        costs("change-type $o B2", 4620)
+        h:grants("move $o B2 show-2:B2", { price = 6820 })
         costs("change-type $o B2=child", 4070)
     end)
 
@@ -278,6 +281,12 @@ describe("a subscriber", function()
         h:grants("order " .. part, { price = 4800 })
         h:grants "cancel-subscriber $o A1"
         assert.equal("A2", renewed_seats())
+    end)
+
+    it("is not renewed if the other dates were used before their start", function()
+        for date = 1, 3 do h:grants("admit $o --event cup-" .. date) end
+        h:grants "cancel-subscriber $o A2"
+        assert.equal("A1", renewed_seats())
     end)
 
     for leaver, seats in pairs { A2 = "A1", ["'*'"] = "" } do

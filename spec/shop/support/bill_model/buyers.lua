@@ -101,7 +101,9 @@ M.move = { weight = 8, on = "held booked", run = function(world, rng, order)
     new.type, new.named = old.type, old.named
     local response = run(world, ("move %s %s %s"):format(order.id, seats.words { old }, seats.words { new }))
     local wanted = seats.replaced(order, old, new, response.seats)
-    if order.status == "booked" then
+    if order.status == "booked" and new.event == old.event and new.category == old.category then
+        pricing.move_equally(order, wanted, old, new)
+    elseif order.status == "booked" then
         pricing.move(world, order, wanted, old, new)
         if world.follow_move then world.follow_move(world, order) end
     else

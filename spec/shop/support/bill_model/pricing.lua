@@ -133,6 +133,15 @@ local function lapse(old, new)
     new.named = new.named and lines
 end
 
+--- A booking gets the tickets `wanted`, of which `new` is `old` on an equal seat. It keeps its terms and its rounding.
+function M.move_equally(order, wanted, old, new)
+    for key, value in pairs(old) do
+        if key ~= "seat" then new[key] = value end
+    end
+    order.tickets = wanted
+    terms.round_again(wanted)
+end
+
 --- A booking gets the tickets `wanted`, of which the one called `new` replaces `old` on today's terms.
 function M.move(world, order, wanted, old, new)
     local _, before = M.quote(world, order.tickets, order.voucher)

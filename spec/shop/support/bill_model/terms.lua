@@ -206,6 +206,9 @@ function M.share_out(tickets, given, is_waiver, rounding)
     if not is_waiver then round_shared(tickets) end
 end
 
+--- Shares the charges out again, after a move between equal seats has changed only the sequence of the tickets.
+function M.round_again(tickets) M.share_out(tickets, nil, false, M.rounding_of(tickets)) end
+
 --- Fixes each amount per order at what these tickets carry of it, after other tickets have left with their shares.
 --- The tickets get their own copies of all charges.
 function M.detach(tickets)

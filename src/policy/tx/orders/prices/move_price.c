@@ -45,25 +45,47 @@ void party_keep_prices(lua_State *L, struct places *after, const struct places *
 
 /* Which old ticket each new one comes from. */
 struct pairing {
-    uint32_t old[ORDER_SEATS_MAX]; /* NO_TICKET for a ticket that is added. */
-    bool stays[ORDER_SEATS_MAX];   /* The ticket keeps its place and its type. */
+    uint32_t old[ORDER_SEATS_MAX];  /* NO_TICKET for a ticket that is added. */
+    bool stays[ORDER_SEATS_MAX];    /* The ticket keeps its place and its type. */
+    bool is_equal[ORDER_SEATS_MAX]; /* It keeps its event, its category and its type. */
 };
+
+static uint32_t category_of(lua_State *L, const struct place *p)
+{
+    const struct chart *chart = vm_event(L, p->event)->chart;
+    return p->number & PLACE_AREA ? chart_area(chart, p->number & ~PLACE_AREA).category
+                                  : chart_seat_category(chart, p->number);
+}
+
+/* Returns whether entry `from` of m->before and entry `to` of m->after have equal tickets. */
+static bool are_equal(lua_State *L, const struct move *m, uint32_t from, uint32_t to)
+{
+    const struct place *a = &m->before->place[from], *b = &m->after->place[to];
+    return a->event == b->event && span_eq(m->before->type[from], m->after->type[to]) &&
+           category_of(L, a) == category_of(L, b);
+}
 
 static void pair_tickets(lua_State *L, const struct move *m, const struct terms *old,
                          const struct terms *new, struct pairing *out)
 {
     /* A ticket at an event without prices costs what its predecessor did, so it must not be paired
      * with a priced one while another is left. */
-    enum { STAYS, SAME_PLACE, UNPRICED_SAME_TYPE, UNPRICED, SAME_TYPE, ANY, PASSES };
+    enum { STAYS, EQUAL, SAME_PLACE, UNPRICED_SAME_TYPE, UNPRICED, SAME_TYPE, ANY, PASSES };
     bool paired[ORDER_SEATS_MAX] = { false }, was_unpriced[ORDER_SEATS_MAX];
     for (uint32_t k = 0; k < old->count; k++) {
         was_unpriced[k] = party_lacks_prices(L, old->tickets[k].event);
     }
     for (uint32_t i = 0; i < new->count; i++) {
         out->old[i] = NO_TICKET;
-        out->stays[i] = false;
+        out->stays[i] = out->is_equal[i] = false;
     }
+    /* A correction changes the tickets on their seats, and a hold has no terms to keep. */
+    bool seeks_equals = !m->is_correction && object_order(L, m->order)->status == ORDER_BOOKED;
     for (int pass = STAYS; pass < PASSES; pass++) {
+        if (pass == EQUAL && !seeks_equals) {
+            continue;
+        }
+        bool same_place = pass == STAYS || pass == SAME_PLACE;
         bool only_unpriced = pass == UNPRICED_SAME_TYPE || pass == UNPRICED;
         bool same_type = pass == STAYS || pass == UNPRICED_SAME_TYPE || pass == SAME_TYPE;
         for (uint32_t i = 0; i < new->count; i++) {
@@ -75,13 +97,15 @@ static void pair_tickets(lua_State *L, const struct move *m, const struct terms 
                 const struct place *a = &m->after->place[to], *b = &m->before->place[from];
                 if (paired[k] || (m->origins != NULL && m->origins[i] != k) ||
                     (only_unpriced && !was_unpriced[k]) ||
-                    (pass <= SAME_PLACE && (a->event != b->event || a->number != b->number)) ||
+                    (same_place && (a->event != b->event || a->number != b->number)) ||
+                    (pass == EQUAL && !are_equal(L, m, from, to)) ||
                     (same_type && !span_eq(m->after->type[to], m->before->type[from]))) {
                     continue;
                 }
                 paired[k] = true;
                 out->old[i] = k;
                 out->stays[i] = pass == STAYS;
+                out->is_equal[i] = are_equal(L, m, from, to);
             }
         }
     }
@@ -125,8 +149,8 @@ static void list_new_charges(lua_State *L, uint32_t event, const struct charges 
     }
 }
 
-/* Returns the price of a ticket that stays: its own, changed by what the move does to today's price
- * of the same ticket, for example by ending a group discount. */
+/* Returns the price of a ticket that stays or gets an equal place: its own, changed by what the
+ * move does to today's price, for example by ending a group discount. */
 static int64_t price_of_staying(lua_State *L, const struct terms *stored, uint32_t ticket,
                                 const struct quote *old_quote, const struct place *today)
 {
@@ -245,23 +269,29 @@ static void drop_lapsing_lines(struct ticket_charges *own)
     own->count = count;
 }
 
-/* Returns whether `c` is the discount of a code that no further ticket can get. */
-static bool has_ended(lua_State *L, const struct move *m, const struct charge *c)
+/* Returns whether `c` is the discount of a code that a ticket cannot get at `place`. A code that
+ * has ended still counts for a ticket that `was_entitled`. */
+static bool is_code_withheld(lua_State *L, const struct move *m, const struct charge *c,
+                             const struct place *place, bool was_entitled)
 {
-    if (!span_is(charge_source(c), "code") || !hooks_push_built_in(L, "has_discount_ended")) {
+    if (!span_is(charge_source(c), "code") || !hooks_push_built_in(L, "withholds_discount")) {
         return false;
     }
     object_push_order(L, order_id(object_order(L, m->order)));
     vm_push_span(L, charge_text(c));
-    lua_call(L, 3, 1);
-    bool ended = lua_toboolean(L, -1);
+    object_push_place(L, place, SPAN_EMPTY, SPAN_EMPTY);
+    lua_pushboolean(L, was_entitled);
+    lua_call(L, 5, 1);
+    bool is_withheld = lua_toboolean(L, -1);
     lua_pop(L, 1);
-    return ended;
+    return is_withheld;
 }
 
-/* Removes such discounts from `own`, unless the old `ticket` had them. */
-static void drop_ended_codes(lua_State *L, const struct move *m, const struct terms *old,
-                             uint32_t ticket, struct ticket_charges *own)
+/* Removes such discounts from `own`, the charges that the old `ticket` would get at `place`. One
+ * that `keeps_terms` is not judged again for those that it has. */
+static void drop_withheld_codes(lua_State *L, const struct move *m, const struct terms *old,
+                                uint32_t ticket, const struct place *place, bool keeps_terms,
+                                struct ticket_charges *own)
 {
     uint32_t count = 0;
     for (uint32_t k = 0; k < own->count; k++) {
@@ -270,7 +300,8 @@ static void drop_ended_codes(lua_State *L, const struct move *m, const struct te
             const struct charge *c = &old->charges.list[old->tickets[ticket].shares[i].charge];
             had = had || span_eq(charge_text(c), charge_text(&own->list[k]));
         }
-        if (had || !has_ended(L, m, &own->list[k])) {
+        if ((had && keeps_terms) ||
+            !is_code_withheld(L, m, &own->list[k], place, had || keeps_terms)) {
             ticket_charges_copy_entry(own, count++, k);
         }
     }
@@ -309,14 +340,15 @@ static int64_t corrected_price(lua_State *L, const struct move *m, uint32_t tick
     return price;
 }
 
-/* Returns whether the move only adds tickets, or corrects them within their events. */
+/* Returns whether the move only adds tickets, gives them equal places, or corrects them within
+ * their events. */
 static bool keeps_all_tickets(const struct move *m, const struct terms *old, const struct terms *t,
                               const struct pairing *pairs)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < t->count; i++) {
-        kept += pairs->stays[i] || (m->is_correction && pairs->old[i] != NO_TICKET &&
-                                    old->tickets[pairs->old[i]].event == t->tickets[i].event);
+        kept += pairs->is_equal[i] || (m->is_correction && pairs->old[i] != NO_TICKET &&
+                                       old->tickets[pairs->old[i]].event == t->tickets[i].event);
     }
     return kept == old->count;
 }
@@ -358,6 +390,19 @@ void move_find_origins(lua_State *L, const struct move *m, uint32_t origins[ORDE
     lua_pop(L, 2);
 }
 
+bool move_is_between_equals(lua_State *L, const struct move *m)
+{
+    struct terms old, new;
+    struct pairing pairs;
+    uint32_t equal = 0;
+    begin_move(L, m, &old, &new, &pairs);
+    for (uint32_t i = 0; i < new.count; i++) {
+        equal += pairs.is_equal[i];
+    }
+    lua_pop(L, 2);
+    return equal == old.count && equal == new.count;
+}
+
 void move_price(lua_State *L, const struct move *m, struct terms *t)
 {
     uint32_t sequence[ORDER_SEATS_MAX];
@@ -389,15 +434,25 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
             ticket->price = old.tickets[pairs.old[i]].price;
             terms_get_charges(&old, pairs.old[i], &own);
             terms_assign(L, t, i, &own);
-        } else if (pairs.stays[i]) {
+        } else if (pairs.stays[i] || (pairs.is_equal[i] && !m->is_correction)) {
             ticket->price = price_of_staying(L, &old, pairs.old[i], &old_quote,
                                              &m->after->place[ticket->place]);
             terms_get_charges(&old, pairs.old[i], &own);
+            if (!pairs.stays[i] && ticket->price != old.tickets[pairs.old[i]].price) {
+                drop_lapsing_lines(&own);
+            }
+            pairs.stays[i] = true;
             party_change_charges(L, &own, ticket->event, ticket->event, &old_quote, &today, false);
+            drop_withheld_codes(L, m, &old, pairs.old[i], &m->after->place[ticket->place],
+                                /*keeps_terms=*/true, &own);
             terms_assign(L, t, i, &own);
         } else if (m->is_correction && pairs.old[i] != NO_TICKET &&
                    old.tickets[pairs.old[i]].event == ticket->event) {
             pairs.stays[i] = true;
+            if (pairs.is_equal[i]) {
+                ticket->price = price_of_staying(L, &old, pairs.old[i], &old_quote,
+                                                 &m->after->place[ticket->place]);
+            }
             ticket->price = corrected_price(L, m, i, ticket->price);
             terms_get_charges(&old, pairs.old[i], &own);
             drop_lapsing_lines(&own);
@@ -411,7 +466,8 @@ void move_price(lua_State *L, const struct move *m, struct terms *t)
         }
         list_new_charges(L, t->tickets[i].event, &old.charges, &t->charges, &old_quote, &today,
                          &own);
-        drop_ended_codes(L, m, &old, pairs.old[i], &own);
+        drop_withheld_codes(L, m, &old, pairs.old[i], &m->after->place[t->tickets[i].place],
+                            /*keeps_terms=*/false, &own);
         keep_waived_fees(&old, pairs.old[i], &own);
         add_named_lines(L, &old, pairs.old[i], &t->tickets[i], &own);
         terms_assign(L, t, i, &own);

@@ -80,6 +80,9 @@ int64_t quote_ticket_price(const struct quote *quote, uint32_t entry, uint32_t t
  * party_is_priced(), or if the policy rejects the sale. The policy also sees the tickets of the
  * other parts of a split booking (split_party.h). [-0, +2] */
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out);
+/* Like party_quote(), for an order that has just got `party` in place of the tickets `before`. */
+void party_quote_swapped(lua_State *L, int order, const struct places *party,
+                         const struct places *before, struct quote *out);
 /* Like party_quote(), if `party` already has the tickets of all parts. */
 void party_quote_whole(lua_State *L, int order, const struct places *party, struct quote *out);
 /* Returns true if the policy defines the ruleset of each ticket's event, and at least one of those
@@ -177,9 +180,13 @@ struct move {
 /* Sets the old index of each ticket in m->after, or UINT32_MAX for an added one, as the functions
  * below pair them. It needs no prices. [-0, +0] */
 void move_find_origins(lua_State *L, const struct move *m, uint32_t origins[ORDER_SEATS_MAX]);
+/* Returns whether each ticket keeps its event, category and type, and none is added or removed.
+ * [-0, +0] */
+bool move_is_between_equals(lua_State *L, const struct move *m);
 /* Prices a customer's move of a booking. m->after and t->charges must have today's prices and
- * charges, which only the tickets that are moved or added get. Sets `t` to the order's new terms,
- * and leaves its memory on the stack. */
+ * charges. A ticket that keeps its event, category and type keeps its terms, and only follows the
+ * difference between today's prices. The others get today's terms. Sets `t` to the order's new
+ * terms, and leaves its memory on the stack. */
 void move_price(lua_State *L, const struct move *m, struct terms *t);
 /* Like move_price(), but for a hold, whose tickets all get today's terms and keep only their named
  * lines. Returns false, and does nothing, if the hold has no such line. */

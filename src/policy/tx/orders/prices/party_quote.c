@@ -39,8 +39,9 @@ bool party_lacks_prices(lua_State *L, uint32_t event)
            set->charges_function == LUA_NOREF;
 }
 
-static void quote_party(lua_State *L, int order, const struct places *party, bool as_move,
-                        bool is_whole, struct quote *quote)
+static void quote_party(lua_State *L, int order, const struct places *party,
+                        const struct places *before, bool as_move, bool is_whole,
+                        struct quote *quote)
 {
     struct places *out = places_new(L, party->count);
     int top = lua_gettop(L);
@@ -67,6 +68,7 @@ static void quote_party(lua_State *L, int order, const struct places *party, boo
                        .order = order,
                        .seats = out,
                        .gains = out,
+                       .before = before,
                        .whole_party = is_whole };
     if (as_move) {
         ask.verb = VERB_RESEAT;
@@ -91,19 +93,25 @@ static void quote_party(lua_State *L, int order, const struct places *party, boo
 
 void party_quote(lua_State *L, int order, const struct places *party, struct quote *out)
 {
-    quote_party(L, order, party, /*as_move=*/false, /*is_whole=*/false, out);
+    quote_party(L, order, party, NULL, /*as_move=*/false, /*is_whole=*/false, out);
+}
+
+void party_quote_swapped(lua_State *L, int order, const struct places *party,
+                         const struct places *before, struct quote *out)
+{
+    quote_party(L, order, party, before, /*as_move=*/false, /*is_whole=*/false, out);
 }
 
 void party_quote_whole(lua_State *L, int order, const struct places *party, struct quote *out)
 {
-    quote_party(L, order, party, /*as_move=*/false, /*is_whole=*/true, out);
+    quote_party(L, order, party, NULL, /*as_move=*/false, /*is_whole=*/true, out);
 }
 
 /* The Lua arguments are those of quote_party(). Returns the userdata that owns the priced tickets.
  */
 static int quote_entry(lua_State *L)
 {
-    quote_party(L, 1, lua_touserdata(L, 2), lua_toboolean(L, 3), /*is_whole=*/false,
+    quote_party(L, 1, lua_touserdata(L, 2), NULL, lua_toboolean(L, 3), /*is_whole=*/false,
                 lua_touserdata(L, 4));
     lua_pop(L, 1); /* Discard the second result, which is a rejection or nil. */
     return 1;

@@ -92,8 +92,12 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
         hooks_keep_lines(vm_of(L), t->f.id);
         return 0;
     }
-    /* A hold is only a quote. An order that stores only a total has no terms to keep. */
+    /* A hold is only a quote. An order that stores only a total has no terms to keep, but it keeps
+     * that total on equal seats. */
     bool keeps_terms = o->status == ORDER_BOOKED || t->is_correction;
+    if (t->priced && keeps_terms && move_is_between_equals(L, move)) {
+        adjustment = price_adjustment(L, o);
+    }
     if (t->priced && keeps_terms && adjustment == price_adjustment(L, o)) {
         move_price(L, move, &t->terms);
         t->f.price = terms_total(&t->terms, NULL);
@@ -116,6 +120,7 @@ begin_fees(lua_State *L, int order, const struct seat_request *t, const uint32_t
     struct move move = { .order = order,
                          .before = places_of_order(L, object_order(L, order)),
                          .after = t->places,
+                         .is_correction = t->is_correction,
                          .origins = given_origins };
     if (places_tickets(t->places->place, t->places->count) > ORDER_SEATS_MAX) {
         return 0; /* The store rejects the move. */

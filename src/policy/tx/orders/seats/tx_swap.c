@@ -337,7 +337,7 @@ static void reprice_swapped(lua_State *L, const struct side *side)
     struct places *after = places_of_order(L, object_order(L, side->order));
     struct quote now;
     /* Price the order's new seats. This pushes the policy's rejection, or nil if there is none. */
-    party_quote(L, side->order, after, &now);
+    party_quote_swapped(L, side->order, after, side->old_quote.places, &now);
     if (now.places == NULL && !lua_isnil(L, -1)) {
         lua_error(L);
     }
