@@ -471,7 +471,7 @@ function M.new(options, sources)
     if not has_seats then trial.charts, trial.areas = { house = trial_chart(clues) }, nil end
     local world = World.new { house = trial, setup = {}, codes = {} }
     local now, start_ms, attributes = find_first_date(world, clues, options.now or options.events)
-    world.has_refund_terms = not options.plugin and clues:mention "cancel"
+    world.has_refund_terms = not options.plugin and clues:mention("cancel", "return_fee")
     venue.start_ms, house.now = start_ms, now ~= world.house.start and now or house.now
     if not has_seats then
         local rows, categories = find_rows(world, venue, options.price_list)
