@@ -38,6 +38,7 @@ function M.of(settlement)
     for _, row in ipairs(settlement.covered) do add("%s is paid by %s", row.amount, row.method) end
     add("hand back %s", settlement.hand_back)
     for _, row in ipairs(settlement.automatic) do add("%s goes back by %s", row.amount, row.method) end
+    for _, fee in ipairs(settlement.fees or {}) do add("%s is charged as %s", fee.amount, fee.text) end
     return parts[1] and table.concat(parts, "; ")
 end
 

@@ -16,6 +16,7 @@ local LISTS = { "automatic", "covered" }
 ---@field elsewhere integer
 ---@field sold integer
 ---@field due integer
+---@field fees? { text: string, amount: integer }[]
 ---@field currency? string
 ---@field order? string
 ---@field orders? Settlement[]

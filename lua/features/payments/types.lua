@@ -55,6 +55,11 @@ object("SettledPayment", "An amount that comes from a payment or goes back to it
     { "amount", "money", "The amount." },
 })
 
+object("SettledFee", "A fee that the policy's `return_fee` has charged.", {
+    { "text", "string", "Its name on the bill." },
+    { "amount", "money", "The amount." },
+})
+
 object("SettledAmounts", "What a command means for the money of one or more orders.", {
     { "collect", "money", "What the customer pays for this change, whether or not the command has recorded it." },
     { "hand_back", "money", "What staff give back, whether or not the command has recorded it." },
@@ -64,6 +69,8 @@ object("SettledAmounts", "What a command means for the money of one or more orde
         .. "negative." },
     { "sold", "money", "The change in what the bookings cost, including fees that the venue keeps." },
     { "due", "money", "The balance after the change, including what was unpaid before." },
+    { "fees?", "SettledFee[]", "The fees for cancelling or moving, which the other amounts already take into account. "
+        .. "A change of over 20 orders lists none." },
     { "currency?", "string", "The ISO 4217 code." },
 })
 

@@ -40,6 +40,7 @@ end
 -- replacement also applies to it, or false if a mail in a language that the venue has added can do without it.
 local GENERAL = { pay_link = "link", resale_refund_due = "refund_due", passed_by = false, replaced = false,
     new_start = false, cannot_come = false, rebook_link = false, kept = false, other_dates = false,
+    fees_kept = false, line_cancellation_fee = false, line_change_fee = false,
     line_booking_fee = false, line_vat = false, seats_changed = false, seats_same = false,
     hall_changed_subject = "changed_subject", hall_changed_text = "changed_text",
     hall_changed_held_subject = "changed_held_subject", hall_changed_held_text = "changed_held_text",
@@ -194,7 +195,8 @@ end
 
 -- The texts of lines that are tokens, and the names that a new price list proposes. Any other text is the venue's own.
 local LINE_TOKENS = { adjustment = "adjustment", retained = "retained", voucher = "voucher",
-    ["Booking fee"] = "booking_fee", VAT = "vat", ["Free ticket"] = "free_ticket" }
+    ["Booking fee"] = "booking_fee", VAT = "vat", ["Free ticket"] = "free_ticket",
+    ["Cancellation fee"] = "cancellation_fee", ["Change fee"] = "change_fee" }
 
 --- Returns the rows { label, value } of the order's bill. Included taxes come last.
 ---@param facts MailFacts
@@ -246,6 +248,7 @@ local function amount_lines(translate, facts)
     if facts.price > 0 then total = add("total", facts.price, facts.currency) end
     if (facts.waived or 0) > 0 then add(total and "waived" or "free", facts.waived, facts.currency) end
     if total and (facts.kept or 0) > 0 and translate "kept" then add("kept", facts.kept, facts.currency) end
+    if (facts.fees_kept or 0) > 0 and translate "fees_kept" then add("fees_kept", facts.fees_kept, facts.currency) end
     if (facts.gift_card_paid or 0) > 0 then add("gift_card_paid", facts.gift_card_paid, facts.currency) end
     if (facts.overpaid or 0) > 0 then add("refund_due", facts.overpaid, facts.currency) end
     if facts.balance > 0 and job.kind ~= "offer" and not facts.bank

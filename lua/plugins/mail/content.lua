@@ -38,6 +38,7 @@ local M = {}
 ---@field gift_card_paid? integer
 ---@field waived? integer The value of an order of free tickets, or what the method "comp" has settled.
 ---@field kept? integer What was kept on cancellations, besides `price`.
+---@field fees_kept? integer What the policy's terms have charged an order that is now cancelled.
 ---@field overpaid? integer What goes back of the payment for a new booking.
 ---@field balance integer
 ---@field currency? string
@@ -183,6 +184,14 @@ local function calendar_facts(tx, job)
         revision = revision_of(tx, order, events) }
 end
 
+local function fees_of_terms(tx, order)
+    local total = 0
+    for _, line in ipairs(tx:bill(order, { summed = true })) do
+        if line.source == "terms" then total = total + line.gross end
+    end
+    return total > 0 and total or nil
+end
+
 --- Implements the command `mail-content`, which returns the data for one mail. If the mail should not be sent now, the
 --- response is just { job, later_ms }. `later_ms` is set only if the mail is due later. Only the plugin itself may call
 --- the command, because the full response has ticket codes and a secret key for accessing the order.
@@ -208,6 +217,7 @@ function M.read(tx, req)
     if WITHOUT_SEATS[job.kind] then
         facts.about = (job.about or {})[1] and job.about or describe.refunded(tx, order, job.amount)
     end
+    if job.kind == "cancelled" and order.status == "cancelled" then facts.fees_kept = fees_of_terms(tx, order) end
     local giver = job.passed_by and tx:records "giver":get(job.passed_by)
     facts.passed_by = giver and giver.is_named and (giver.contact or {}).name or nil
     -- Someone who has passed the order on must get neither its new codes nor its link.

@@ -138,6 +138,16 @@ local function is_free_elsewhere(tx, order, event, places)
     return tx:publish("offering_date", { order = order, event = event, seats = labels })[1] ~= nil
 end
 
+--- Returns the highest fee of one ticket for a move to `places`, or nil if the policy's terms reject that move.
+local function fee_per_ticket(tx, order, places, own_fee)
+    local highest = own_fee or 0
+    for _, quote in ipairs(tx:return_fees(order, places)) do
+        if quote and quote.rejection then return nil end
+        highest = math.max(highest, quote and quote.fee or 0)
+    end
+    return highest
+end
+
 --- Returns the choices for the form's field `date`, each with the new seats, their price and any fee. The search ends
 --- early if the transaction has used BUDGET_PERCENT of its time or instruction limit.
 ---@param tx Tx
@@ -146,10 +156,10 @@ end
 ---@return { value: string, label: Label }[]
 function M.choices(tx, order, limit)
     local from, choices = event_of(order), json.list {}
-    local each, shows_price = tx.plugin.settings.change_fee, not has_foreign_line(tx, order)
-    local fee = each > 0 and words.label("plus_fee", { amount = formats.amount(each, order.currency) }) or nil
+    local shows_price = not has_foreign_line(tx, order)
     local title = from and from.attributes.title
     if title == nil then return choices end
+    local own_fee = terms.own_fees(tx, order, "change")[from]
     local where = type(title) == "string" and { title = title } or nil
     local page = tx:events_by_start { from = tx.now, where = where, limit = EVENTS_PER_PAGE }
     while page[1] do
@@ -157,10 +167,13 @@ function M.choices(tx, order, limit)
             if #choices >= (limit or CHOICES_MAX) or budget.is_spent(tx, "page") then return choices end
             local places, price
             if is_other_date(tx, from, event) then places, price = find_places(tx, order, event) end
-            if places and price and not is_free_elsewhere(tx, order, event, places) then
+            local fee = places and price and fee_per_ticket(tx, order, places, own_fee)
+            if fee and not is_free_elsewhere(tx, order, event, places) then
                 local parts = { date_of(event), formats.places(places) }
                 parts[#parts + 1] = shows_price and formats.amount(price, order.currency) or nil
-                parts[#parts + 1] = fee
+                if fee > 0 then
+                    parts[#parts + 1] = words.label("plus_fee", { amount = formats.amount(fee, order.currency) })
+                end
                 choices[#choices + 1] = { value = event.id, label = formats.join(parts) }
             end
         end
@@ -173,14 +186,14 @@ end
 ---@param tx Tx
 function M.change(tx, req)
     local order = req.order
-    local _, count = terms.select(tx, order, "change", "all")
+    local leaving = terms.select(tx, order, "change", "all")
     if not is_other_date(tx, event_of(order), req.date) then words.reject(order, "DENIED", "no_date") end
     local places, _, is_code_refused = find_places(tx, order, req.date)
     if not places then words.reject(order, "DENIED", is_code_refused and "code_not_for_date" or "no_date") end
     -- The calls below update `order` in place, so save the values that are needed afterward.
     local paid_before, entries_before, answers = order.paid, #tx:ledger(order), order.ticket_answers
     -- Charge the fee before changing the seats. If the new seats are cheaper, the fee is then deducted from the refund.
-    local fee = count * tx.plugin.settings.change_fee
+    local fee = terms.own_fee(tx, order, "change", leaving)
     if fee > 0 then change_fees.charge(tx, order, fee) end
     local fee_counts_as_paid = order.paid > paid_before
     tx:move(order, places)

@@ -17,11 +17,11 @@ local WITH_OTHERS = "with-others"
 --- Cancels the tickets that the buyer selected, and returns the refund and the fees. The venue keeps the cancellation
 --- fee and the tickets' fees for changing the date. The rest of the payment is recorded as a refund that is due.
 local function cancel_in(tx, order, choice)
-    local places, count, is_whole = terms.select(tx, order, "cancel", choice)
+    local places, _, is_whole = terms.select(tx, order, "cancel", choice)
     local entries_before, kept_before = #tx:ledger(order), money.kept(order)
     local seats = not is_whole and places or nil
     tx:announce(order, "cancelling", { staying = terms.staying(order, places) })
-    local fees = count * tx.plugin.settings.cancel_fee + change_fees.of(tx, order, seats)
+    local fees = terms.own_fee(tx, order, "cancel", places) + change_fees.of(tx, order, seats)
     -- `tx:cancel` cancels the tickets in its second argument, or the whole order if that is nil.
     tx:cancel(order, terms.has_items(order) and places or seats, { keep = fees, owed = true, move_fees = true })
     local ledger = tx:ledger(order)
@@ -107,16 +107,17 @@ local function order_command(spec)
 end
 
 local TICKETS = { "tickets", "string", means = "seat", help = "`all`, or one ticket such as 1:A1 or 1:FLOOR=child" }
+local FEE_HELP = "the fee per ticket, in minor units, unless the policy has a `return_fee`"
 
 return plugin {
-    name = "self-service", version = "1.4", usher = "0.7",
+    name = "self-service", version = "1.5", usher = "0.7",
     summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },
         cancel = { "bool", default = true, help = "whether buyers can cancel" },
-        cancel_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
+        cancel_fee = { "int", default = 0, min = 0, max = 100000000, help = FEE_HELP },
         change = { "bool", default = true, help = "whether buyers can change to another date of the same title" },
-        change_fee = { "int", default = 0, min = 0, max = 100000000, help = "the fee per ticket, in minor units" },
+        change_fee = { "int", default = 0, min = 0, max = 100000000, help = FEE_HELP },
         change_fee_text = { "string", default = "Change fee", help = "its name on the bill, of up to 60 bytes" },
         pass = { "bool", default = false, help = "whether buyers can pass tickets on; this needs the plugin mail" },
         resale = { "bool", default = true, help = "whether buyers can offer seats of a sold-out event" },

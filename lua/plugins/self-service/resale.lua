@@ -154,7 +154,7 @@ local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
     -- Run a trial cancellation to find the refund after all charges and discounts. `deny` raises an error, which makes
     -- `tx:attempt` roll the cancellation back.
     tx:attempt(function()
-        refund = paid_before - tx:cancel(order, seats, { keep = fees }).paid
+        refund = paid_before - tx:cancel(order, seats, { keep = fees, fee = false }).paid
         remaining_price = seats and order.price or 0
         deny "undone"
     end)
@@ -163,7 +163,7 @@ local function cancel_and_keep(tx, order, ticket, offer, event, paid_terms)
     tx:deposit(order, assert(offer.deposit), event, offer.price + unnamed_fees)
     -- Cancel the ticket. The venue keeps the amount `keep`, so the seller gets no refund yet.
     local entries_before = #tx:ledger(order)
-    local ledger = tx:ledger(tx:cancel(order, seats, { keep = refund + fees, owed = true }))
+    local ledger = tx:ledger(tx:cancel(order, seats, { keep = refund + fees, owed = true, fee = false }))
     for i = entries_before + 1, #ledger do -- The money has paid for a discount that tickets in other orders have lost.
         if ledger[i].kind == "transfer_out" then words.reject(order, "DENIED", "only_together") end
     end

@@ -18,6 +18,38 @@ function M.deadline(tx, event)
     return event.starts_at - tx.plugin.settings.deadline
 end
 
+--- Returns the plugin's own fee per ticket at each of the order's events. It is false where the policy has terms.
+---@param tx Tx
+---@param order Order
+---@param action "cancel"|"change"
+---@return table<Event, integer|false> fees
+---@return (ReturnQuote|false)[] quotes What the policy asks for cancelling each ticket.
+function M.own_fees(tx, order, action)
+    local quotes, fees, position = tx:return_fees(order), {}, 1
+    for _, place in ipairs(order.seats) do
+        if quotes[position] then
+            fees[place.event] = false
+        elseif fees[place.event] == nil then
+            fees[place.event] = tx.plugin.settings[action .. "_fee"]
+        end
+        position = position + place.count
+    end
+    return fees, quotes
+end
+
+--- Returns the plugin's own fee for some of an order's tickets.
+---@param tx Tx
+---@param order Order
+---@param action "cancel"|"change"
+---@param places SeatLike[] A result of M.select.
+---@return integer
+function M.own_fee(tx, order, action, places)
+    local fees, total = M.own_fees(tx, order, action), 0
+    ---@cast places Place[]
+    for _, place in ipairs(places) do total = total + place.count * (fees[place.event] or 0) end
+    return total
+end
+
 --- If the action is not possible for this order at all, returns the words.lua key of the text that explains why.
 --- Otherwise returns nil.
 local function order_obstacle(tx, order, action)
@@ -34,7 +66,8 @@ end
 ---   value      the item's ID in a form: "EVENT:LABEL", with "=TYPE" added for standing tickets that have a type
 ---   obstacle   if the item cannot be changed, the words.lua key of the text that explains why
 ---   has_used   whether some of its tickets are checked in. Of equal standing tickets, the others are taken first.
-local function list_places(tx, order)
+local function list_places(tx, order, action)
+    local quotes = action == "cancel" and tx:return_fees(order) or {}
     local used, position, list, has_unused = tickets.used(tx, order), 0, {}, {}
     for i, place in ipairs(order.seats) do
         local type_suffix = place.area and place.type and "=" .. place.type or ""
@@ -42,6 +75,7 @@ local function list_places(tx, order)
             value = ("%s:%s%s"):format(place.event and place.event.id, place.label, type_suffix) }
         -- `used[n]` is set if `order.tickets[n]` has been checked in. The next `place.count` tickets belong to `place`.
         for ticket = position + 1, position + place.count do
+            if (quotes[ticket] or {}).rejection then entry.obstacle = "too_late" end
             if used[ticket] then entry.has_used = true else has_unused[entry.value] = true end
         end
         list[i], position = entry, position + place.count
@@ -114,7 +148,7 @@ function M.select(tx, order, action, choice)
     local holder, position = tx:ticket(type(choice) == "string" and choice or "")
     local named = holder == order and position or 0
     if tickets.used(tx, order)[named] then words.reject(order, "DENIED", "used") end
-    for _, entry in ipairs(list_places(tx, order)) do
+    for _, entry in ipairs(list_places(tx, order, action)) do
         local has_named = named > total and named <= total + entry.place.count
         total = total + entry.place.count
         -- `choice` is "all" or one entry's ID (`entry.value`). An ID selects one ticket, from the first matching entry.
@@ -155,7 +189,7 @@ end
 function M.choices(tx, order, action)
     local choices = json.list {}
     if order_obstacle(tx, order, action) then return choices end
-    local list, all_allowed, listed = list_places(tx, order), true, {}
+    local list, all_allowed, listed = list_places(tx, order, action), true, {}
     local bound = (action == "cancel" or action == "resale") and bound_events(tx, order) or {}
     -- If the order has tickets for several events, each label starts with the event's start time.
     local spans_events = list[1].place.event ~= list[#list].place.event
@@ -177,6 +211,24 @@ function M.choices(tx, order, action)
     return (all_allowed or action ~= "change") and choices or json.list {}
 end
 
+--- Returns the lowest and the highest fee of the order's tickets, and whether the policy's terms apply. The policy's
+--- fee for a change depends on the new date, so each choice names it.
+local function fee_range(tx, order, action)
+    if action ~= "cancel" and action ~= "change" then return 0, 0, false end
+    local own, quotes = M.own_fees(tx, order, action)
+    local lowest, highest, has_terms, position = math.maxinteger, 0, false, 0
+    for _, place in ipairs(order.seats) do
+        has_terms = has_terms or not own[place.event]
+        for _ = 1, place.count do
+            position = position + 1
+            local quote = action == "cancel" and quotes[position] or {}
+            local fee = own[place.event] or quote.fee or 0
+            lowest, highest = math.min(lowest, fee), math.max(highest, fee)
+        end
+    end
+    return lowest, highest, has_terms
+end
+
 --- Returns the text that appears above an action's form and states its deadline and fee. If the order has several
 --- events, the text states the earliest deadline that is still in the future.
 ---@param tx Tx
@@ -189,9 +241,15 @@ function M.describe(tx, order, action)
         local is_open = M.deadline(tx, place.event) > tx.now
         if is_open and (not earliest or place.event.starts_at < earliest.starts_at) then earliest = place.event end
     end
-    local fee = (action == "cancel" or action == "change") and tx.plugin.settings[action .. "_fee"] or 0
-    return words.label({ action .. "_text", "deadline", fee > 0 and "fee" or nil },
-        { deadline = formats.time(M.deadline(tx, earliest), earliest), fee = formats.amount(fee, order.currency) })
+    local lowest, highest, has_terms = fee_range(tx, order, action)
+    local keys = { action .. "_text", has_terms and "last_deadline" or "deadline" }
+    if lowest < highest then
+        keys[3] = "fees_now"
+    elseif highest > 0 then
+        keys[3] = has_terms and "fee_now" or "fee"
+    end
+    return words.label(keys,
+        { deadline = formats.time(M.deadline(tx, earliest), earliest), fee = formats.amount(highest, order.currency) })
 end
 
 return M

@@ -9,6 +9,7 @@
 #include "policy/objects/object.h"
 #include "policy/objects/orders/order_lines.h"
 #include "policy/vm/vm_values.h"
+#include "store/ledger/bill.h"
 #include "store/ledger/entry_rows.h"
 
 /* A settlement of more orders has only totals, and one row for each payment method. */
@@ -32,6 +33,7 @@ struct part {
     int64_t totals[TOTALS];
     struct row *rows;
     uint32_t rows_count;
+    bool is_older; /* The order had entries before this request. */
 };
 
 struct settlement {
@@ -222,7 +224,6 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
 {
     struct part part = { .rows = t->free_rows };
     int64_t credited = 0;
-    bool is_older = false; /* The order had entries before this request. */
     for (; serial != 0; serial = next[serial - t->request->entries.first]) {
         struct ledger_entry entry;
         ledger_read(t->store, serial, &entry);
@@ -232,7 +233,7 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
         part.currency = part.order.len == 0 ? entry.currency : part.currency;
         part.order = entry.order;
         part.totals[SOLD] += entry.sold;
-        is_older = is_older || (entry.previous != 0 && entry.previous < t->request->entries.first);
+        part.is_older |= (entry.previous != 0 && entry.previous < t->request->entries.first);
         if (entry_is_correction(t->store, &entry)) {
             continue;
         }
@@ -247,7 +248,7 @@ static void add_order(struct settlement *t, uint32_t serial, const uint32_t *nex
     }
     const struct order *o = part.order.len > 0 ? store_order(t->store, part.order) : NULL;
     /* Staff must collect what the request adds to anyone's booking, such as a lost discount. */
-    bool costs_more = t->request->guest == NULL && is_older && part.totals[SOLD] > 0;
+    bool costs_more = t->request->guest == NULL && part.is_older && part.totals[SOLD] > 0;
     if (part.order.len > 0 && (costs_more || is_included(t, o))) {
         assign_owed(t, &part);
         if (o != NULL) {
@@ -328,6 +329,50 @@ static void put_part(struct buf *out, const struct part *part, bool with_payment
     }
 }
 
+static bool has_order(const struct part *parts, uint32_t count, const struct ledger_entry *entry)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (span_eq(parts[i].order, entry->order)) {
+            return span_eq(parts[i].currency, parts[0].currency);
+        }
+    }
+    return false;
+}
+
+/* Appends the list `fees`, if the policy's terms have charged these orders anything. Not inlined,
+ * because its stack frame is large. */
+static __attribute__((noinline)) void put_fees(struct buf *out, const struct settlement *t,
+                                               const struct part *parts, uint32_t count)
+{
+    struct bill_table fees = { 0 };
+    struct ledger_entry entry;
+    struct bill_line line;
+    struct ledger_range range = t->request->entries;
+    for (uint32_t serial = range.first; serial < range.first + range.count; serial++) {
+        ledger_read(t->store, serial, &entry);
+        for (struct bill_reader r = { .bytes = entry.bill }; bill_next_line(&r, &line);) {
+            if (span_is(line.text[BILL_SOURCE], BILL_SOURCE_TERMS) &&
+                has_order(parts, count, &entry)) {
+                struct bill_line sum = { .kind = BILL_FEE, .amount = line.amount };
+                sum.text[BILL_TEXT] = line.text[BILL_TEXT];
+                bill_table_add(&fees, &sum, 1);
+            }
+        }
+    }
+    uint32_t listed = 0;
+    for (uint32_t i = 0; i < fees.count; i++) {
+        if (fees.rows[i].amount > 0) {
+            buf_put_str(out, listed++ == 0 ? ",\"fees\":[{" : ",{");
+            json_field_string(out, "text", fees.rows[i].text[BILL_TEXT]);
+            json_field_int(out, "amount", fees.rows[i].amount);
+            buf_put_u8(out, '}');
+        }
+    }
+    buf_put_str(out, listed > 0 ? "]" : "");
+    out->failed |= fees.failed;
+    bill_table_close(&fees);
+}
+
 /* Appends the totals of the orders in the first order's currency, and the list of orders. */
 static void put_total(struct buf *out, const struct settlement *t)
 {
@@ -349,11 +394,17 @@ static void put_total(struct buf *out, const struct settlement *t)
         }
     }
     put_part(out, &total, is_short && t->request->guest == NULL);
+    if (is_short) {
+        put_fees(out, t, t->parts, t->parts_count);
+    }
     if (is_short || is_mixed) {
         buf_put_str(out, ",\"orders\":[");
         for (const struct part *part = t->parts; part < end; part++) {
             json_put_comma(out);
             put_part(out, part, t->request->guest == NULL);
+            if (is_short && part->is_older) {
+                put_fees(out, t, part, 1);
+            }
             json_field_string(out, "order", part->order);
             buf_put_u8(out, '}');
         }
@@ -394,6 +445,9 @@ static struct span encode(struct settlement t)
     buf_clear(out);
     if (t.parts_count == 1) {
         put_part(out, t.parts, t.request->guest == NULL);
+        if (t.parts->is_older) {
+            put_fees(out, &t, t.parts, 1);
+        }
     } else {
         put_total(out, &t);
     }

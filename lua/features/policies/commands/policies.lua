@@ -105,6 +105,7 @@ local function deploy_files(tx, req, files, extra)
         for _, key in ipairs(tx:keys(plugin_keys.plugin.prefix)) do
             local mistakes, plugin = require "features.plugins.mistakes", tx:get(key)
             if plugin.enabled then
+                require("engine.plugin_extensions").run("check_policy", plugin.manifest, candidate)
                 mistakes.add_shared_names(warnings, plugin.manifest, candidate)
                 warnings[#warnings + 1] = mistakes.skipped_price(plugin.manifest, candidate)
                 mistakes.add_lacks(warnings, tx, plugin.manifest, candidate)

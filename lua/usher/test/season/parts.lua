@@ -37,6 +37,7 @@ local M = {}
 ---@field undone_by? table<string, string> For a command, the one that undoes it when given the same first argument.
 ---@field sees_undoing? table<string, string|SeasonExcuse> Why a command may have another outcome after an undo than in
 --- the twin.
+---@field without_fee? table<string, string> Why a command may take tickets back without the policy's `return_fee`.
 ---@field laws? table<string, SeasonLaw>
 ---@field occasions? table<string, fun(step: SeasonStep): any> Tells whether an accepted step is one that must occur.
 ---@field shipped? table<string, SeasonPart> The parts of shipped plugins that have none in an `explore.lua`, because
@@ -44,7 +45,7 @@ local M = {}
 ---@field left_out? table<string, string> Why a season does not send a command, or an option: `"cancel --keep"`.
 
 M.KEYS = collections.set_of "order always absent needs settings secrets hosts setup tidying closing \z
-    values moves actions views undone_by sees_undoing laws occasions shipped left_out"
+    values moves actions views undone_by sees_undoing without_fee laws occasions shipped left_out"
 
 local function checked(name, declared)
     local problem = shapes.unknown_key(declared, M.KEYS)

@@ -59,6 +59,8 @@ local json = core.json
 ---@field sees_undoing table<string, string|SeasonExcuse>
 ---@field left_out table<string, string>
 ---@field not_found table<string, true> The commands that `read` has got NOTFOUND from.
+---@field terms? string The policy's terms for giving tickets back, once it has some.
+---@field excused table<string, string> The parts' `without_fee`.
 ---@field finding? SeasonFinding
 ---@field [string] any
 local Season = {}
@@ -95,7 +97,7 @@ function Season.new(options)
         left_out = parts_of.merged(options.parts, "left_out"),
         views = {}, ledger = {}, steps = {}, facts = {}, ids = {}, names = {}, reads = {}, order_texts = {},
         plugins = {}, touched_by = {}, parsed_facts = {}, seen_at = {}, looks = 0, responses_of = {},
-        not_found = {} }, Season)
+        not_found = {}, keys = keys, excused = parts_of.merged(options.parts, "without_fee") }, Season)
     for _, part in ipairs(self.parts) do
         collections.append(self.view_names, part.views or {})
         self.plugins[part.name] = part.plugin and part
@@ -109,11 +111,24 @@ function Season.new(options)
     return self
 end
 
+local function deploy(self)
+    self.house:deploy(POLICY:format(self.keys .. (self.terms or ""), self.options.commands or ""))
+    return true
+end
+
 --- Deploys a policy under which an event without a ruleset has no prices, as under the default policy.
 ---@return true
 function Season:drop_default_prices()
-    self.house:deploy(POLICY:format("", self.options.commands or ""))
-    return true
+    self.keys = ""
+    return deploy(self)
+end
+
+--- Deploys a policy with terms for giving tickets back.
+---@param terms string The source of keys of the policy, each followed by a comma.
+---@return true
+function Season:adopt_terms(terms)
+    self.terms = terms
+    return deploy(self)
 end
 
 --- Returns the name of the feature or plugin that a command belongs to.

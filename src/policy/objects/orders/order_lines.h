@@ -5,6 +5,8 @@
 #include "policy/objects/orders/items.h"
 #include "policy/objects/orders/terms.h"
 
+#define BILL_SOURCE_TERMS "terms" /* The source of the lines that `return_fee` has charged. */
+
 #define PLACE_LINES_MAX 64
 #define ORDER_LINES_MAX (PLACE_LINES_MAX + ORDER_CHARGES_MAX + ORDER_ITEMS_MAX + BILL_TAXES_MAX + 1)
 struct order_line {

@@ -4,6 +4,7 @@
 #include <lauxlib.h>
 
 #include "base/assert.h"
+#include "policy/objects/orders/order_lines.h"
 #include "policy/objects/orders/statement.h"
 #include "policy/tx/orders/money/order_money.h"
 #include "policy/tx/orders/money/tx_bill.h"

@@ -6,8 +6,6 @@
 
 #include "policy/objects/places.h"
 
-#define BILL_SOURCE_TERMS "terms" /* The source of the fees' lines. */
-
 /* Returns whether the order is a booking, and the policy has terms. [-0, +0] */
 bool return_fees_apply(lua_State *L, const struct order *o);
 

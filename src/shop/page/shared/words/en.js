@@ -11,6 +11,8 @@ export default {
     "zoom-out": "Zoom out",
     "zoom-all": "Show all seats",
     "line-adjustment": "Adjustment",
+    "line-cancellation-fee": "Cancellation fee",
+    "line-change-fee": "Change fee",
     "line-free-ticket": "Free ticket",
     "line-retained": "Kept on cancellation",
     "line-booking-fee": "Booking fee",

@@ -332,6 +332,8 @@ export default {
     "change-to-card": "{price} goes back to your gift card.",
     "change-to-payment": "{price} goes back to the payment method that was used.",
     "change-refund": "The box office refunds {price}.",
+    // A fee for cancelling or changing tickets, such as "Cancellation fee: €6.00."
+    "change-named-fee": "{name}: {price}.",
     "change-nothing": "Nothing is charged or refunded now.",
     "change-due": "{price} is then left to pay in all.",
 };

@@ -10,7 +10,7 @@ import { confirmDialog, errorBox } from "../parts/problem.js";
 import { settlementLines, settlementText } from "../parts/settlement.js";
 import { orderWarnings } from "../plugins/registry.js";
 import { actionButton } from "./fields.js";
-import { priceLines } from "./quote.js";
+import { overrideButton, overrideNote, priceLines } from "./quote.js";
 import { wrapperOptions } from "./wrapper_options.js";
 import { voidCodes } from "./ticket_picker.js";
 import words from "../words/counter.js";
@@ -28,16 +28,25 @@ export async function confirmCancellation(desk, command, request, { question, ve
     const amounts = h("div", { class: "stack", "aria-live": "polite" });
     const [options, warnings] = await Promise.all([wrapperOptions(command, currency ?? "", () => void showQuote()),
         request.items ? orderWarnings(request.order) : []]);
-    const values = () => ({ ...request, ...options?.read() });
+    /** @type {string|undefined} */
+    let override;
+    const values = () => ({ ...request, ...options?.read(), override });
     let quote = {}, latest = 0;
+    /** @param {string} reason */
+    function overrideWith(reason) {
+        override = reason;
+        showQuote().catch((error) => fill(amounts, errorBox(error)));
+    }
     async function showQuote() {
         const number = ++latest, { response, error } = await dryRun(command, values())
             .then((result) => ({ response: result, error: null }), (problem) => ({ response: {}, error: problem }));
-        if (error && !options) throw error; // With options, staff may be able to correct the request.
+        const overriding = command === "cancel" && error?.rule === "return_fee" ? overrideButton(error, overrideWith) : null;
+        if (error && !options && !overriding) throw error; // With options, staff may be able to correct the request.
         if (number !== latest) return;
         quote = response;
-        fill(amounts, error ? errorBox(error) : response.settlement?.sold !== 0 && settlementLines(response.settlement),
-            voidCodes(response.taken));
+        const hasAmounts = response.settlement?.sold !== 0 || response.settlement.fees;
+        fill(amounts, error ? errorBox(error, overriding) : hasAmounts && settlementLines(response.settlement),
+            overrideNote(override), voidCodes(response.taken));
     }
     await showQuote();
     const body = h("div", { class: "stack" }, text && h("p", null, text), options?.element, amounts,

@@ -12,7 +12,7 @@ import { localized } from "../../shared/text.js";
 /** What a change means for the money of one or more orders.
  * @typedef {{ collect: number, hand_back: number, automatic: { method: string, amount: number }[],
  *   covered: { method: string, amount: number }[], elsewhere: number, sold: number, due: number, currency?: string,
- *   order?: string, orders?: Settlement[] }} Settlement */
+ *   fees?: { text: string, amount: number }[], order?: string, orders?: Settlement[] }} Settlement */
 /** The response of the `order` command. Amounts are in minor units.
  * @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
  *   price: number, currency: string|null, metadata: any, index?: number,

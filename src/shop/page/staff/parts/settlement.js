@@ -1,5 +1,6 @@
 /* Tells staff what to do with the money of a change. All amounts come from the server. */
 import { h } from "../../shared/dom.js";
+import { lineText } from "../../shared/line_text.js";
 import { money } from "../../shared/money.js";
 import { useWords } from "./assets.js";
 import words from "../words/money.js";
@@ -28,7 +29,9 @@ export function settlementLines(settlement) {
         amount > 0 && h("p", { class: "difference-due" }, t(key, { amount: money(amount, currency) }));
     const lines = [task("collect", collect), task("refund", handBack),
         ...settlementNotes(settlement).map((text) => h("p", null, text))].filter(Boolean);
-    return lines.length > 0 ? lines : [h("p", { class: "soft" }, t("nothing"))];
+    const fees = (settlement.fees ?? []).map((fee) =>
+        h("p", null, t("named-fee", { name: lineText(fee), amount: money(fee.amount, currency) })));
+    return [...fees, ...lines.length > 0 ? lines : [h("p", { class: "soft" }, t("nothing"))]];
 }
 
 /** Returns a reminder of what is left to do after a change, or "".

@@ -6,6 +6,8 @@ export default {
         "refund-todo": "Refund {amount}.",
         "collect-todo": "Collect {amount}.",
         "nothing": "Nothing to collect or refund.",
+        // A fee for cancelling or changing tickets, such as "Cancellation fee: €6.00".
+        "named-fee": "{name}: {amount}",
         "card-pays": "The gift card pays {amount}.",
         "back-to-card": "{amount} goes back to the gift card.",
         "back-by-provider": "{amount} goes back automatically through {method}.",

@@ -68,6 +68,8 @@ export default {
         "ticket_type_limit": "This event is limited to {max} tickets of the type “{type}”.",
         "sale_not_begun": "The sale has not begun.",
         "sale_ended": "The sale has ended.",
+        "not_returnable": "The terms do not allow this for this ticket.",
+        "too_late_to_return": "The terms no longer allow this for this ticket.",
         "presale": "This is a presale, which requires a code.",
 
         "time_skipped": "{time} does not exist in {zone}, because the clocks go forward then.",
