@@ -25,8 +25,27 @@ local function adjacent_blocks(seats)
     return blocks
 end
 
---- Requires an order's numbered seats to be next to each other, with no aisle between them. The rule evaluates the
---- whole order, and evaluates a hold again when it is confirmed.
+--- Returns the blocks without those that share a table with an earlier one.
+---@param blocks Seat[][]
+---@return Seat[][]
+local function separate_blocks(blocks)
+    local separate, is_seen = {}, {}
+    for _, block in ipairs(blocks) do
+        local is_joined, tables = false, {}
+        for _, seat in ipairs(block) do
+            if seat.table then tables[seat.event.id .. " " .. seat.table] = true end
+        end
+        for name in pairs(tables) do
+            is_joined = is_joined or is_seen[name]
+            is_seen[name] = true
+        end
+        if not is_joined then separate[#separate + 1] = block end
+    end
+    return separate
+end
+
+--- Requires an order's numbered seats to be next to each other, with no aisle between them, or at one table. The rule
+--- evaluates the whole order, and evaluates a hold again when it is confirmed.
 ---
 ---     rules = { rules.adjacent { split = 2 } }
 ---@param spec? { split?: integer, on?: "always", exempt?: string[] } `split` is the maximum number of blocks. The
@@ -39,6 +58,7 @@ function M.adjacent(spec)
         name = "adjacent", on = common.PARTY,
         check = function(_, ask)
             local blocks = adjacent_blocks(common.seats(ask.seats))
+            if #blocks > split then blocks = separate_blocks(blocks) end
             if #blocks <= split then return true end
             -- The engine replaces the word SEAT in the message with the label of `seat`.
             return nil, {

@@ -546,8 +546,8 @@ function Tx:block(seats, reason) end
 ---@param seats SeatLike[] The seats to unblock.
 function Tx:unblock(seats) end
 
---- Finds the best adjacent free seats that every rule allows and that have a price. The method does not reserve the
---- seats.
+--- Finds the best adjacent free seats, or else seats at one table, that every rule allows and that have a price. The
+--- method does not reserve the seats.
 ---@param t BestOptions The event, the party size and further options.
 ---@return (Seat|Place)[]|nil seats The seats, or nil if none were found. A seat with a ticket type is a `Place`.
 ---@return string? reason If none were found, a message that explains why.

@@ -1,5 +1,5 @@
-/* The search state of tx:best, shared by best.c (arguments and results), best_search.c (enumerating
- * blocks) and best_judge.c (evaluating them). */
+/* The search state of tx:best, shared by best.c (arguments and results), best_search.c and
+ * best_tables.c (enumerating blocks) and best_judge.c (evaluating them). */
 #ifndef USHER_POLICY_BEST_H
 #define USHER_POLICY_BEST_H
 
@@ -62,6 +62,24 @@ struct search {
     struct best_block *heap;
 };
 
+/* Returns true if seat `i` may be part of a block of seats. Wheelchair and companion seats are
+ * usable only if s->use_accessible is set. Skipping such a seat sets s->accessible_seen. */
+static inline bool best_is_usable(struct search *s, uint32_t i)
+{
+    if (!(s->seat[i] & SEAT_OK)) {
+        return false;
+    }
+    if (!s->use_accessible &&
+        (chart_seat_flags(s->chart, i) & (CHART_ACCESSIBLE | CHART_COMPANION))) {
+        s->accessible_seen = true;
+        return false;
+    }
+    return true;
+}
+
+/* Evaluates the `seat` rules for each seat in [first, end), skipping seats that were checked
+ * before. Returns false if this call rejects a seat. */
+bool best_check_seats(struct search *s, uint32_t first, uint32_t end);
 /* Returns the description of a request for these seats (struct ask), exactly as tx:take or
  * tx:reseat would pass it to the rules. `seats` lists all seats that the order would have, and
  * `gains` lists only the added ones. */
@@ -84,5 +102,7 @@ void best_count_rejected_seat(const struct search *s);
  * determines whether the block may leave isolated free seats: 1 allows them, 0 forbids them, and -1
  * avoids them if possible. */
 bool best_search(struct search *s, int orphans);
+/* The stage of best_search() that tries seats at one table which are not adjacent. [-0, +0] */
+bool best_search_tables(struct search *s, int orphans);
 
 #endif

@@ -5,24 +5,7 @@
 
 /* ---- Eligible seats -------------------------------------------------------------------------- */
 
-/* Returns true if seat `i` may be part of a block of seats. Wheelchair and companion seats are
- * usable only if s->use_accessible is set. Skipping such a seat sets s->accessible_seen. */
-static bool is_usable(struct search *s, uint32_t i)
-{
-    if (!(s->seat[i] & SEAT_OK)) {
-        return false;
-    }
-    if (!s->use_accessible &&
-        (chart_seat_flags(s->chart, i) & (CHART_ACCESSIBLE | CHART_COMPANION))) {
-        s->accessible_seen = true;
-        return false;
-    }
-    return true;
-}
-
-/* Evaluates the `seat` rules for each seat in [first, end), skipping seats that were checked
- * before. Returns false if this call rejects a seat. */
-static bool check_seat_rules(struct search *s, uint32_t first, uint32_t end)
+bool best_check_seats(struct search *s, uint32_t first, uint32_t end)
 {
     lua_State *L = s->L;
     bool all_allowed = true;
@@ -56,12 +39,12 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
 {
     uint32_t row_end = row->first + row->count;
     for (uint32_t i = *at; i < row_end;) {
-        if (!is_usable(s, i)) {
+        if (!best_is_usable(s, i)) {
             i++;
             continue;
         }
         uint32_t run_end = i + 1;
-        while (run_end < row_end && is_usable(s, run_end) &&
+        while (run_end < row_end && best_is_usable(s, run_end) &&
                !(chart_seat_flags(s->chart, run_end - 1) & CHART_AISLE_AFTER)) {
             run_end++;
         }
@@ -69,7 +52,7 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
             i = run_end;
             continue;
         }
-        if (s->seat_rules && !check_seat_rules(s, i, run_end)) {
+        if (s->seat_rules && !best_check_seats(s, i, run_end)) {
             continue; /* The rules rejected some seats, so scan this part of the row again. */
         }
         *at = i;
@@ -211,7 +194,7 @@ static bool try_blocks(struct search *s, enum singles singles)
     return false;
 }
 
-/* ---- Tiers 3 and 4: a split party ------------------------------------------------------------ */
+/* ---- Tiers 4 and 5: a split party ------------------------------------------------------------ */
 
 /* Returns the first seat for a group of `n` people in the run of free seats [at, end). The group
  * sits at one end of the run, so that the remaining free seats stay together. The end nearer to the
@@ -321,5 +304,5 @@ bool best_search(struct search *s, int orphans)
         done = best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
                (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
     }
-    return done || (s->split && try_all_parts(s, orphans));
+    return done || best_search_tables(s, orphans) || (s->split && try_all_parts(s, orphans));
 }

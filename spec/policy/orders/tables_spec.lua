@@ -1,0 +1,69 @@
+--- Free seats at one table are together.
+local test = require "usher.test"
+
+-- Table 3 is a long one, with a row on each side.
+local PLAN = "row,number,table\n" .. ("1,%d,1\n"):rep(6):format(1, 2, 3, 4, 5, 6)
+    .. ("2,%d,2\n"):rep(4):format(1, 2, 3, 4) .. "L,1,3\nL,2,3\nR,1,3\nR,2,3\n"
+local SEATS = "1-1 1-2 1-3 1-4 1-5 1-6 2-1 2-2 2-3 2-4 L-1 L-2 R-1 R-2"
+
+--- Returns a house in which only the seats in `free` are left.
+local function house_with(free, policy)
+    local house = test.house { charts = { club = PLAN }, events = { ["1"] = { chart = "club" } },
+        policy = ('local rules = require "usher.rules"; return policy { %s }'):format(policy or "") }
+    for seat in SEATS:gmatch "%S+" do
+        if not free:find(seat, 1, true) then house:grants("block 1 " .. seat) end
+    end
+    return house
+end
+
+local function seats_of(order)
+    local labels = {}
+    for i, place in ipairs(order.seats) do labels[i] = place.seat end
+    table.sort(labels)
+    return table.concat(labels, " ")
+end
+
+describe("best", function()
+    for _, case in ipairs {
+        { "joins the ends of a round table", "1-1 1-6", 2, "1-1 1-6" },
+        { "prefers consecutive seats at a worse table", "1-1 1-6 2-2 2-3", 2, "2-2 2-3" },
+        { "leaves the fewest strangers between a party", "1-1 1-3 1-6", 2, "1-1 1-6" },
+        { "uses both sides of a long table", "1-1 L-1 L-2 R-2", 3, "L-1 L-2 R-2" },
+        { "prefers one table to a split", "1-1 1-2 2-1 2-2 L-1 L-2 R-1 R-2", "4 --split", "L-1 L-2 R-1 R-2" },
+        { "prefers to leave no single seat", "1-1 1-2 1-4 1-5 L-1 R-1 R-2", 3, "L-1 R-1 R-2" },
+        { "leaves one if it must", "1-1 1-2 1-4 1-5", 3, "1-1 1-2 1-4" },
+        { "obeys a rule for seats", "1-1 1-3 1-6", 2, "1-1 1-3",
+            'rules = { rule { seat = function(_, _, seat) return seat.label ~= "1-6" end } }' },
+        { "obeys a score", "1-1 1-3 2-1 2-3", 2, "2-1 2-3",
+            "best = { score = function(seats) return tonumber(seats[1].table) end }" },
+        { "passes rules.adjacent", "1-2 1-5", 2, "1-2 1-5", "rules = { rules.adjacent() }" },
+    } do
+        local title, free, party, expected, policy = table.unpack(case)
+        it(title, function()
+            assert.equal(expected, seats_of(house_with(free, policy):grants("best 1 ann " .. party)))
+        end)
+    end
+
+    it("does not join two tables", function()
+        house_with "1-6 2-1":refuses("best 1 ann 2", { code = "TAKEN" })
+    end)
+
+    it("leaves no single seat if the policy forbids that", function()
+        house_with("1-1 1-2 1-4 1-5", "best = { orphans = false }"):refuses("best 1 ann 3", { code = "TAKEN" })
+    end)
+end)
+
+it("the waiting list offers them", function()
+    local house = house_with "1-1 1-6"
+    local order = house:grants "book 1 ann 1-1 1-6".id
+    house:grants "wait 1 bob 2"
+    house:grants("cancel " .. order)
+    assert.equal("1-1 1-6", seats_of(house:grants "orders --customer bob"[1]))
+end)
+
+it("rules.adjacent counts a table as one block", function()
+    local house = house_with(SEATS, "rules = { rules.adjacent() }")
+    house:refuses("hold 1 ann 1-1 1-4 2-1", "adjacent")
+    house:grants "hold 1 ann 1-1 1-4"
+    house:grants "hold 1 bob L-1 R-2"
+end)
