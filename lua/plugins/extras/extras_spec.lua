@@ -136,6 +136,54 @@ describe("extras", function()
         assert.equal("returned", pay_late(function() house:grants "hold-extra bob parking --event 1" end))
     end)
 
+    describe("that are sold with tickets", function()
+        local function book(seats, count)
+            house:grants "set-extra dated Pizza 900 EUR --shop tickets --stock 2"
+            local id = house:grants(("book 1 cy %s --method card"):format(seats)).id
+            house:grants(("add-extra %s pizza --event 1 --count %d"):format(id, count))
+            house:grants(("pay %s --method card"):format(id))
+            return id
+        end
+        local function state(id)
+            local now = house:grants("order " .. id)
+            return { now.items and now.items[1] and now.items[1].event or "none", now.balance or 0, now.refund_owed or 0 }
+        end
+
+        it("cost nothing more when one is cancelled and added again", function()
+            local id = book("A2", 2)
+            house:grants("cancel-items " .. id .. " pizza.1*1")
+            assert.same({ "1", 0, 900 }, state(id))
+            house:grants("add-extra " .. id .. " pizza --event 1")
+            assert.same({ "1", 0, 0 }, state(id))
+        end)
+
+        for _, last in ipairs { "cancel ORDER A3", "cancel-seat 1 A3" } do
+            it("go with the last ticket in `" .. last .. "`", function()
+                local id = book("A2 A3", 1)
+                house:grants("cancel " .. id .. " A2")
+                assert.same({ "1", 0, 2000 }, state(id))
+                house:grants((last:gsub("ORDER", id)))
+                house:grants("order " .. id, { status = "cancelled", refund_owed = 4900 })
+            end)
+        end
+
+        it("follow their date's last ticket, also in an order with other dates, and back", function()
+            house:grants "add-event 3 house --currency EUR"
+            local id = book("A2 2:A2", 1)
+            house:grants("move " .. id .. " 1:A2 3:A2")
+            assert.same({ "3", 0, 0 }, state(id))
+            house:grants("move " .. id .. " 3:A2 1:A2")
+            assert.same({ "1", 0, 0 }, state(id))
+        end)
+
+        it("are refunded if they are sold out on the new date", function()
+            local id = book("A2", 1)
+            house:grants("hold-extra bob pizza --event 2 --count 2")
+            house:grants("move " .. id .. " 1:A2 2:A2")
+            assert.same({ "none", 0, 900 }, state(id))
+        end)
+    end)
+
     it("are refunded with their date", function()
         ann:grants(add "parking --event 2")
         house:grants("confirm " .. order .. " --method cash")

@@ -113,26 +113,6 @@ local function move_item(tx, order, item, offer, event)
     tx:remove_item(order, { item = item.item, price = item.price, count = item.count }, options)
 end
 
---- The hook `reseat`. If all tickets are now for one date, the extras of the dates that they left follow them, as far
---- as the stock allows.
----@param tx Tx
----@param order Order
----@param gone Place[]
-function M.follow_tickets(tx, order, gone)
-    if not (order.items[1] and order.seats[1]) then return end
-    local event, was_left = order.seats[1].event, {}
-    for _, place in ipairs(order.seats) do
-        if place.event ~= event then return end
-    end
-    for _, place in ipairs(gone) do was_left[place.event.id] = place.event ~= event end
-    for _, item in ipairs(order.items) do
-        local offer = item.source == "plugin:extras" and was_left[item.event] and M.get(tx, item.item:match "^[^.]*")
-        if offer and (M.left(tx, offer, event) or item.count) >= item.count then
-            move_item(tx, order, item, offer, event)
-        end
-    end
-end
-
 --- Removes the extras that are sold only with tickets, unless one of `places` is a ticket that they go with.
 local function drop_orphans(tx, order, places)
     local has_ticket = {}
@@ -147,13 +127,38 @@ local function drop_orphans(tx, order, places)
     end
 end
 
---- The hook `notice`. The plugin `self-service` announces a cancellation, with the events of the tickets that stay.
+--- The hook `reseat`. The extras of a date follow its last tickets. If they are sold out there, they end as they would
+--- with a cancellation.
+---@param tx Tx
+---@param order Order
+---@param gone Place[]
+---@param gained? Place[]
+function M.follow_tickets(tx, order, gone, _, gained)
+    if not (order.items[1] and gained and gained[1]) then return end
+    local destination = {}
+    for i, place in ipairs(gone) do destination[place.event.id] = (gained[i] or gained[#gained]).event end
+    for _, place in ipairs(order.seats) do destination[place.event.id] = nil end
+    if not next(destination) then return end
+    for _, item in ipairs(order.items) do
+        local event = item.source == "plugin:extras" and destination[item.event]
+        local offer = event and M.get(tx, item.item:match "^[^.]*")
+        if event and offer and (M.left(tx, offer, event) or item.count) >= item.count then
+            move_item(tx, order, item, offer, event)
+        end
+    end
+    drop_orphans(tx, order, order.seats)
+end
+
+--- The hook `notice`. The plugin `self-service` announces a guest's cancellation beforehand, with the events of the
+--- tickets that stay.
 ---@param tx Tx
 ---@param order Order
 ---@param notice Notice
 function M.follow_notice(tx, order, notice)
     if notice.name == "cancelling" and notice.source == "self-service" then
         drop_orphans(tx, order, notice.data.staying)
+    elseif notice.name == "tickets_returned" and not tx.user.guest and order.status == "booked" then
+        drop_orphans(tx, order, order.seats)
     end
 end
 

@@ -170,7 +170,8 @@ function RecordSet:each(where, options) end
 ---@field take? OrderHook Runs when an order is created. In every hook, `order.seats` is empty if it has only items.
 ---@field confirm? OrderHook Runs when a hold becomes a booking.
 ---@field booked? fun(tx: Tx, order: Order) Runs after `take` or `confirm` if the order is now booked.
----@field reseat? OrderHook Runs when an order moves to other places.
+---@field reseat? fun(tx: Tx, order: Order, gone: Place[], _: nil, gained?: Place[]) Runs when an order moves to other
+--- places. From version 0.9.0, `gained` lists the new ones.
 ---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
 --- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
 ---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the remaining order, if any.
@@ -207,6 +208,7 @@ function RecordSet:each(where, options) end
 --- position of each ticket, by its position afterwards, or false if it is priced as in any move; `data.categories`
 --- may have the category that it was bought in),
 --- `gift_added` (staff have made free the tickets that the hook `reseat` has just seen added),
+--- `tickets_returned` (the customer has cancelled some or all tickets of an order with items, by naming them),
 --- `items_removed` (the customer has given up some items, and has no refund yet), `restored` (tickets have come back
 --- on their old terms; `data.from` is the order that had them, if that is another one),
 --- `tax_corrected`, `deposit_refunded` (`data` has the `event`) and `instructions` (`data` has a payment attempt's

@@ -115,6 +115,9 @@ static void call_hook(lua_State *L, enum hook hook, int order, int removed, int 
     if (removed != 0) {
         lua_pushvalue(L, removed);
     }
+    if (other != 0 && hook == HOOK_RESEAT) {
+        lua_pushnil(L); /* A released function for several hooks may test its fourth argument. */
+    }
     if (other != 0) {
         lua_pushvalue(L, other);
     }

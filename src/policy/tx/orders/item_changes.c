@@ -401,13 +401,13 @@ int64_t items_in_use(lua_State *L, struct span id)
     return call_feature(L, id, "items", "in_use");
 }
 
-void items_announce_removal(lua_State *L, struct span id)
+void items_announce(lua_State *L, struct span id, const char *name)
 {
     if (has_had_items(L, id)) {
         vm_push_builtin_function(L, "engine.active_plugins", "announce");
         lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
         object_push_order(L, id);
-        lua_pushliteral(L, "items_removed");
+        lua_pushstring(L, name);
         lua_call(L, 3, 0);
     }
 }
@@ -434,7 +434,7 @@ static int do_add_item(lua_State *L)
     change_price(L, id, order_fields_find(patch, ORDER_ITEMS));
     fields_save(L, id, patch, /*booked_ms=*/0);
     items_follow(L, id);
-    money_settle_lines(L, id, price_before);
+    money_settle_item(L, id, price_before);
     object_push_order(L, id);
     return 1;
 }

@@ -29,8 +29,8 @@ void items_return_card_money(lua_State *L, struct span id);
 int64_t items_spent(lua_State *L, struct span id);
 /* Returns how many of the order's items have bought a code whose uses forbid their cancellation. */
 int64_t items_in_use(lua_State *L, struct span id);
-/* Gives plugins the notice that the order has lost items. */
-void items_announce_removal(lua_State *L, struct span id);
+/* Gives plugins the notice `name` about an order, if it has ever had an item. */
+void items_announce(lua_State *L, struct span id, const char *name);
 
 /* tx:add_item(order, item) and tx:item_counts(id). */
 int tx_add_item(lua_State *L);

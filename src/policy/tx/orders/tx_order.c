@@ -360,7 +360,8 @@ static int finish(lua_State *L, int final_status, const char *method)
     bool is_customers = o->status == ORDER_BOOKED && !options.venue;
     bool loses_tickets = may_finish && (has_seats || !removes_items);
     int64_t change_fees = 0;
-    if (is_customers && loses_tickets && options.fee && !options.force && return_fees_apply(L, o)) {
+    bool returns_tickets = is_customers && loses_tickets && options.fee && !options.force;
+    if (returns_tickets && return_fees_apply(L, o)) {
         change_fees = return_fees_cancel(L, FINISH_ORDER, FINISH_SEATS);
         o = vm_order(L, id);
     }
@@ -426,7 +427,7 @@ static int finish(lua_State *L, int final_status, const char *method)
         (void)split_party_settle(L, id, party, /*only_surplus=*/true);
     }
     if (removes_items && !options.venue) {
-        items_announce_removal(L, id);
+        items_announce(L, id, "items_removed");
     }
     (void)push_order(L, id);
     bool runs_hook = has_seats || !removes_items;
@@ -436,6 +437,9 @@ static int finish(lua_State *L, int final_status, const char *method)
         hooks_run(L, hook_for_status(final_status), lua_gettop(L), removed, 0);
     }
     money_refund_surplus(L, id, options.owed);
+    if (returns_tickets && has_seats) {
+        items_announce(L, id, "tickets_returned");
+    }
     return 1;
 }
 

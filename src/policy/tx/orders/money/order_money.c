@@ -516,14 +516,16 @@ void money_settle_lines(lua_State *L, struct span id, int64_t price_before)
     }
 }
 
-/* Installed plugins take a rise of `paid` in their own change for a payment outside Usher. */
+/* Installed plugins take a rise of `paid` in their own change of tickets or lines for a payment
+ * outside Usher. */
 static bool is_plugins_own_change(lua_State *L)
 {
     const struct object *tx = object_test(L, 1, OBJECT_TX);
     return tx != NULL && tx->id_len > 0 && vm_of(L)->rule_state.hook_depth == 0;
 }
 
-void money_settle(lua_State *L, struct span id, int64_t price_before)
+/* With `may_offset`, a rise first lowers the refunds that staff have not paid yet. */
+static void settle(lua_State *L, struct span id, int64_t price_before, bool may_offset)
 {
     struct store *s = vm_store(L);
     const struct order *o = order_in_ledger(s, id);
@@ -541,8 +543,8 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     }
     /* What a hook adds is left out, because a direct booking would not charge it to a card. */
     bool asks_cards = o->status == ORDER_HELD && rise > 0 && vm_of(L)->rule_state.hook_depth == 0;
-    bool offsets = o->status == ORDER_BOOKED && f.ledger_kind == LEDGER_SALE && account.owed > 0 &&
-                   !is_plugins_own_change(L);
+    bool offsets =
+        o->status == ORDER_BOOKED && f.ledger_kind == LEDGER_SALE && account.owed > 0 && may_offset;
     money_record(L, &f);
     if (offsets && rise > 0) {
         withdraw_refunds(L, id, rise, ANY_TIME, /*only_by_hand=*/true);
@@ -551,6 +553,20 @@ void money_settle(lua_State *L, struct span id, int64_t price_before)
     if (asks_cards && hooks_push_built_in(L, "pay_with_cards")) {
         object_push_order(L, id);
         lua_call(L, 2, 0);
+    }
+}
+
+void money_settle(lua_State *L, struct span id, int64_t price_before)
+{
+    settle(L, id, price_before, !is_plugins_own_change(L));
+}
+
+void money_settle_item(lua_State *L, struct span id, int64_t price_before)
+{
+    if (hooks_is_moving(vm_of(L), id)) {
+        money_record_sale(L, id, /*kept=*/0);
+    } else {
+        settle(L, id, price_before, /*may_offset=*/true);
     }
 }
 

@@ -80,6 +80,8 @@ void money_divide(lua_State *L, struct span id, struct span part);
 void money_settle(lua_State *L, struct span id, int64_t price_before);
 /* The same after lines have changed. In a move's hook, it leaves the settling to that move. */
 void money_settle_lines(lua_State *L, struct span id, int64_t price_before);
+/* The same after an item was added. Even a plugin's item first lowers a refund that is owed. */
+void money_settle_item(lua_State *L, struct span id, int64_t price_before);
 /* Takes back the complimentary payments of what the order has lost (features/payments/comps.lua),
  * even if that leaves a balance. Then refunds whatever was paid beyond the order's price, newest
  * payment first. A refund is normally recorded as owed to the customer. It is recorded as completed

@@ -218,8 +218,9 @@ static int move_order(lua_State *L, const char *method)
     }
     int repriced = lua_gettop(L);
     return_fees_judge_move(L, fees);
+    places_push(L, gains);
     object_push_order(L, t.f.id);
-    hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, 0);
+    hooks_run(L, HOOK_RESEAT, lua_gettop(L), leaves, lua_gettop(L) - 1);
     if (adjustment != 0) {
         restore_adjustment(L, &t, adjustment, lowest > 0 ? lowest : 0);
     }

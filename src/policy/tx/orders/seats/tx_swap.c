@@ -518,10 +518,13 @@ int tx_swap(lua_State *L)
     reprice_party(L, &two, &one);
     return_fees_judge_move(L, one.fees);
     return_fees_judge_move(L, two.fees);
+    places_push(L, two.seats);
+    places_push(L, one.seats);
+    int gains = lua_gettop(L);
     object_push_order(L, side_id(&one));
-    hooks_run(L, HOOK_RESEAT, lua_gettop(L), one.seats, 0);
+    hooks_run(L, HOOK_RESEAT, lua_gettop(L), one.seats, gains - 1);
     object_push_order(L, side_id(&two));
-    hooks_run(L, HOOK_RESEAT, lua_gettop(L), two.seats, 0);
+    hooks_run(L, HOOK_RESEAT, lua_gettop(L), two.seats, gains);
     settle(L, &one);
     settle(L, &two);
     return 2;
