@@ -186,6 +186,7 @@ exports.standing = async ({ buyer, open, command }) => {
     });
     await page.getByLabel("Cash given").fill("50");
     await page.keyboard.press("Enter");
+    await button(page, "Sell for €49.00").and(page.locator(":focus")).press("Enter");
     await page.locator(".panel").getByRole("alert").waitFor({ timeout: 120000 });
     await page.unroute("**/v1/usher:sell");
     await button(page, "Sell for €49.00").and(page.locator(":enabled")).press("Enter");

@@ -4,7 +4,7 @@ import { money } from "../../shared/money.js";
 import { localized } from "../../shared/text.js";
 import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
-import { areaOf, focusNextStep, placeKey, typesIn, withPlaces } from "./basket.js";
+import { areaOf, placeKey, typesIn, withPlaces } from "./basket.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
@@ -39,11 +39,6 @@ function countField(id, label, count, max, changed) {
             next.value = ""; // Only a new value puts the caret at the end of a number field.
             next.value = value;
             next.scrollIntoView({ block: "nearest" });
-        },
-        onkeydown(/** @type {KeyboardEvent} */ event) {
-            if (event.key !== "Enter") return;
-            event.preventDefault(); // Staff may not have seen the new price yet.
-            focusNextStep();
         } });
     return field;
 }

@@ -11,7 +11,7 @@ import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { runAction, errorBox } from "../parts/problem.js";
 import { settlementNotes, settlementText } from "../parts/settlement.js";
-import { areaOf, chooseTypes, goodsArgument, lacksValue, seatArguments, untypedArguments } from "./basket.js";
+import { areaOf, chooseTypes, focusNextStep, goodsArgument, lacksValue, seatArguments, untypedArguments } from "./basket.js";
 import { basketLines } from "./basket_lines.js";
 import { brokenButton } from "./broken_seat.js";
 import { cardExchange } from "./card_exchange.js";
@@ -52,18 +52,13 @@ function ticketsOf(desk, task) {
     return [...seated, ...standing];
 }
 
-/** Returns the field for a voucher or a gift card. A scanner ends the code with Enter, which must not complete the sale.
+/** Returns the field for a voucher or a gift card.
  * @param {Draft} draft @param {() => void} typed */
 function codeField(draft, typed) {
     const code = h("input", { id: "code", value: draft.code, autocomplete: "off", autocapitalize: "none",
         oninput() {
             draft.code = code.value.trim();
             typed();
-        },
-        onkeydown(/** @type {KeyboardEvent} */ event) {
-            if (event.key !== "Enter") return;
-            event.preventDefault();
-            document.getElementById("sell")?.focus();
         } });
     const details = h("details", { open: draft.code !== "", ontoggle() { if (details.open && !code.value) code.focus(); } },
         h("summary", null, t("code-summary")), h("label", null, h("span", { class: "unseen" }, t("code")), code),
@@ -319,6 +314,12 @@ export function salePanel(desk, task) {
         h("div", { class: "stack till" }, quoteSlot, h("div", { class: "foot stack" }, errorSlot, cardNote, methodPicker,
             freeTicketHelp, cash?.element, submit, otherButtons)));
     form.classList.add("sale");
+    // Only the button takes money. Enter in a field, also from a scanner, leads on to it.
+    form.onkeydown = (event) => {
+        if (event.key !== "Enter" || !(event.target instanceof HTMLElement && event.target.matches("input, select"))) return;
+        event.preventDefault();
+        focusNextStep();
+    };
     scheduleQuote();
     return form;
 }
