@@ -182,6 +182,21 @@ end
 local TYPE_FIELDS = { type = true, name = true, staff_only = true, companion = true, prices = true, except = true,
     to = true, quota = true, quota_of = true, instead_of = true }
 
+--- Gives a new type another ID if a renamed type has kept the one that its name would give it.
+local function avoid_kept_ids(types, entries)
+    local name_of = {}
+    for i, one in ipairs(types) do
+        if entries[i].type then name_of[one.type] = one.name:lower() end
+    end
+    for i, one in ipairs(types) do
+        local stem, number = one.type, 1
+        while not entries[i].type and name_of[one.type] and name_of[one.type] ~= one.name:lower() do
+            number = number + 1
+            one.type = stem .. "-" .. number
+        end
+    end
+end
+
 --- Validates a price list's ticket type and returns its stored form. By default, its ID is derived from its name:
 --- "Under 26" becomes "under-26".
 local function read_type(path, entry, currency)
@@ -311,6 +326,7 @@ function M.read(text)
         types = entries("types", TYPES_MAX, read_type), fees = entries("fees", CHARGES_MAX, read_fee),
         taxes = entries("taxes", CHARGES_MAX, read_tax), codes = json.list {},
         stack_codes = read_flag("stack_codes", given.stack_codes) or nil }
+    avoid_kept_ids(list.types, given.types)
     if given.full_price_name ~= nil then
         list.full_price_name = read_text("full_price_name", given.full_price_name, NAME_BYTES_MAX)
     end

@@ -122,11 +122,14 @@ export function rememberTypeNames(event) {
  * @param {string|null|undefined} type @param {string} [listed] Its name in the price list, if the caller knows it. */
 export function typeName(type, listed) {
     if (!type) return typeNames.get(null) ?? translate("type-usual");
+    const name = listed ?? typeNames.get(type);
+    // A renamed type keeps its ID, whose translation would be the old name.
+    if (name && name.toLowerCase() !== type) return name;
     const translated = translate(`type-${type}`);
     // translate() returns the key itself if there is no translation.
     if (translated !== `type-${type}`) return translated;
     // This ticket type has no translation. Use its name from the event's price list, or else capitalize its ID.
-    return listed ?? typeNames.get(type) ?? categoryName(type);
+    return name ?? categoryName(type);
 }
 
 /** Returns the price of one ticket including fees and taxes, in minor units, or undefined if the venue has not set a

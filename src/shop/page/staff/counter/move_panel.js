@@ -11,7 +11,7 @@ import { navigate, staffUrl } from "../parts/go.js";
 import { runAction, errorBox } from "../parts/problem.js";
 import { changeQuote } from "./change_quote.js";
 import { placeArgument } from "./fields.js";
-import { overrideButton, overrideNote } from "./quote.js";
+import { overrideButton, overrideNote, ticketLabel } from "./quote.js";
 import words from "../words/counter.js";
 
 /** @typedef {import("./counter.js").Desk} Desk */
@@ -95,7 +95,8 @@ export function movePanel(desk, task) {
     const seatsToChoose = seatsWanted(task) - to.length;
     const request = seatsToChoose > 0 ? null : { order: order.order, override: task.override, reason: task.freeReason,
         seats: movePairs(event, task) };
-    const source = [from && dateAndTime(startOf(from)), placeNames(places)].filter(Boolean).join(", ");
+    const source = [from && dateAndTime(startOf(from)), placeNames(places.map((place) =>
+        ({ ...place, type: place.type && ticketLabel({ type: place.type }, desk.prices) })))].filter(Boolean).join(", ");
     const buyerName = h("strong", null, h("bdi", null, nameOf(order)));
     const summary = h("p", null, buyerName, h("span", { class: "below soft" }, t("moving-from", { seats: source })));
     const chosenSeats = to.map((label) => h("span", { class: "place on" }, desk.nameOf(label)));

@@ -162,9 +162,7 @@ export function typeCells(type, path, categories, types) {
     const name = textField(type, "name", `${path}.name`, { maxlength: 60, placeholder: t("type-example") });
     let reference = type.type ?? type.name; // How other types name this one.
     name.addEventListener("input", () => {
-        // Delete the ticket type's ID, so that the server derives a new ID from the new name. The ID must match the
-        // name, because it is shown on tickets. A quota counts the tickets by their ID, so such a type keeps it.
-        if (!type.quota && !type.quota_of) delete type.type;
+        // A stored type keeps its ID, which its tickets have. The server derives that of a new one from its name.
         const renamed = type.type ?? type.name ?? reference;
         for (const other of types) {
             for (const key of ["instead_of", "quota_of"]) if (reference && other[key] === reference) other[key] = renamed;
