@@ -13,7 +13,7 @@ TEST_PACKAGES=(libcmocka-dev lua-cjson lua-luv lua-socket lua-inspect lua-argpar
     iproute2 python3 python3-aiosmtpd)
 SHOP_TEST_PACKAGES=(zbar-tools)
 SLOW_TEST_PACKAGES=(sqlite3 pebble e2fsprogs gpg gpg-agent gettext luarocks zint xz-utils zip poppler-utils
-    fonts-noto-core fonts-noto-cjk)
+    jq fonts-noto-core fonts-noto-cjk)
 RELEASED_PACKAGES=(liblua5.4-dev libedit-dev libjs-codemirror) # The released versions are built with these.
 LINT_PACKAGES=(lua-check clang-format clang-tidy gettext)
 CLANG_PACKAGES=(clang libclang-rt-dev)

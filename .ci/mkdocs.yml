@@ -43,6 +43,7 @@ nav:
           - program/lua.md
       - Connect:
           - connect/http.md
+          - connect/feed.md
           - connect/redis-clients.md
           - connect/embed.md
       - Operate:

@@ -32,6 +32,7 @@ install_package(PROGRAMS contrib/container/start contrib/container/health
                 DESTINATION ${share}/usher/container)
 install_package(FILES contrib/container/demo.lua DESTINATION ${share}/usher/container)
 install_package(FILES contrib/grafana-dashboard.json contrib/keepalived/keepalived.conf DESTINATION ${share}/doc/usher)
+install_package(FILES contrib/sqlite-copy/follow.py DESTINATION ${share}/doc/usher)
 install_package(DIRECTORY contrib/prometheus DESTINATION ${share}/usher)
 install_package(FILES ${package}/completion/usher.bash RENAME usher
                 DESTINATION ${share}/bash-completion/completions)

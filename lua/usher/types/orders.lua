@@ -75,8 +75,8 @@
 ---@field ticket_answers (table|false)[]|nil The answers for each ticket, in the order of `seats`, or false for a ticket
 --- without answers. Each standing ticket has its own entry, even if `seats` groups several tickets in one item.
 ---@field policy integer The version of the policy that last evaluated the order.
----@field index integer The log index of the last change of the order's status, seats, price, customer or metadata.
----@field changed_index integer The log index of its last change of any kind, such as a payment or a check-in.
+---@field index integer The log index of the last change of the order's status, seats, money, customer or metadata.
+---@field changed_index integer The log index of its last change of any kind, such as a check-in or a new chart.
 ---@field unjudged boolean Whether the order bypassed the rules with `rules = false`.
 
 --- A buyer's contact details. Each text has at most 254 bytes, and a name that a buyer enters at most 200.

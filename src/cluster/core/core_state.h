@@ -33,6 +33,8 @@ struct core_state {
 
     /* leader_number.c */
     uint64_t leader_number, leader_number_term;
+    int64_t leader_number_offset_ms; /* The machine's clock less the monotonic one, at the last
+                                        entry. */
 };
 
 #endif

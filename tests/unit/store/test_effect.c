@@ -155,6 +155,7 @@ static void same_effect(const struct effect *a, const struct effect *b)
     case EFFECT_EVENT_REMOVE: assert_int_equal(a->typed, b->typed); /* fall through */
     case EFFECT_CHART_REMOVE:
     case EFFECT_CONFIRM:
+    case EFFECT_STAMP:
     case EFFECT_ORDER_DROP: CHECK_SPAN(id); break;
     case EFFECT_LEDGER_COPY:
         CHECK_SPAN(id);

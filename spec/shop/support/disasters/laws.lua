@@ -124,4 +124,13 @@ function M.promotion_keeps_sales(copy, kept)
     end
 end
 
+--- Law 19. `feed` is a FeedCopy, which catches up first. It may start again only if data was destroyed.
+function M.feed_is_exact(v, feed, was_harmed)
+    local function read(...) return v:must(...) end
+    feed:follow(read, 5)
+    if feed.resets > 0 and not was_harmed then return "law 19: the feed was reset, although nothing was lost" end
+    local difference = feed:difference(read)
+    return difference and "law 19: " .. difference
+end
+
 return M
