@@ -114,10 +114,10 @@ describe("`health` among three nodes", function()
         assert.is_false(after.serves)
         assert.matches(c.nodes[2].address, after.why, 1, true)
         assert.matches("^CONFLICT the cluster would stop",
-            (select(2, c:json(3, "remove-node", c.nodes[3].address, "--yes"))))
+            (select(2, c:json(3, "remove-node", c.nodes[3].address))))
         assert.is_true(c:must(3, "remove-node", c.nodes[2].address, "--dry-run")[2].serves)
-        assert.matches("Warning: the others cannot sell", c:must(3, "drain", "--yes").message)
-        c:must(3, "drain", "off", "--yes")
+        assert.matches("Warning: the others cannot sell", c:must(3, "drain").message)
+        c:must(3, "drain", "off")
     end)
 
     it("fails if two disks are full", function()
