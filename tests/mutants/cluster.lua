@@ -100,8 +100,39 @@ return {
     {
         name = "quorum-removed", breaks = "a removal never leaves fewer reachable voters than a quorum",
         file = "src/cluster/members/member_response.c",
-        from = "if (left < quorum && !force) {", to = "if (false && left < quorum && !force) {",
+        from = "if (op->force || quorum_permits(c, &question, &answer)) {",
+        to = "if (quorum_permits(c, &question, &answer) || true) {",
         test = "test_member", case = "test_remove_would_lose_quorum",
+    },
+    {
+        name = "step-not-judged", breaks = "the voters change only while they can commit afterward",
+        file = "src/cluster/members/member_operation.c",
+        from = "    return is_permitted;", to = "    return true;",
+        test = "test_quorum", case = "test_removal_waits_for_a_disk_that_hung_unnoticed",
+    },
+    {
+        name = "full-disks-bar-repair", breaks = "a cluster with full disks can replace its nodes",
+        file = "src/cluster/members/quorum.c",
+        from = "judge_steps(c, q, /*ignores_disks=*/true, &other)", to = "judge_steps(c, q, false, &other)",
+        test = "test_quorum", case = "test_full_cluster_moves_to_larger_disks",
+    },
+    {
+        name = "slow-vote-times-out", breaks = "an election ends on slow disks",
+        file = "src/cluster/raft/election_wait.c",
+        from = "wait_ms = 2 * c->driver_state->vote_delay_ms;", to = "wait_ms = 0;",
+        test = "test_slow_election", case = "test_bare_majority_elects_and_keeps_a_leader",
+    },
+    {
+        name = "slow-vote-remembered", breaks = "a leader resets a candidate's wait",
+        file = "src/cluster/raft/raft_receive.c",
+        from = "    election_forget_delay(c);\n", to = "",
+        test = "test_slow_election", case = "test_leader_resets_the_wait",
+    },
+    {
+        name = "cut-log-accepted", breaks = "a log that ends before the noted commit is damaged",
+        file = "src/raftio/journal/opening/journal_open.c",
+        from = "rc == 0 && last < commit", to = "rc == 0 && last < commit && false",
+        test = "test_journal_damage", case = "test_detects_log_that_ends_before_noted_commit",
     },
     {
         name = "address-not-asked", breaks = "no entry is written before the new node has responded",

@@ -1,5 +1,6 @@
-/* The drills for an operator's chores: handing over, stopping beside a wrong clock, and putting a
- * node back from an image. Nothing else goes wrong meanwhile, so a failure has no other cause. */
+/* The drills for an operator's chores: handing over, failing over on slow disks, stopping beside a
+ * wrong clock, and putting a node back from an image. Nothing else goes wrong meanwhile, so a
+ * failure has no other cause. */
 #include <inttypes.h>
 
 #include "cluster/core/peers.h"
@@ -14,6 +15,10 @@
 /* Longer than a clock's sample stays fresh. */
 #define TWO_CLOCKS_MS    15000
 #define GIVE_WAY_MS      5000
+
+/* Three elections and a first commit, with writes of two seconds. */
+#define SLOW_ELECTION_MS_MAX 40000
+#define SLOW_LEADER_MS       10000
 
 static void on_nothing(void *arg, int status) { (void)arg, (void)status; }
 
@@ -100,6 +105,40 @@ void drill_handovers(struct sim_world *w)
         if (leader != NULL) {
             hand_over(w, leader);
         }
+    }
+}
+
+/* ---- An election on slow disks --------------------------------------------------------------- */
+
+void drill_slow_election(struct sim_world *w)
+{
+    struct sim_node *leader = settled_leader(w, w->count);
+    if (leader == NULL) {
+        return;
+    }
+    struct handover h = { .w = w, .term = leader->cluster->raft.current_term };
+    const uint64_t limit_ms = SLOW_ELECTION_MS_MAX + 10 * (uint64_t)leader->cluster->election_ms;
+    world_crash(leader, SIM_KILL);
+    while (world_running(w) > w->count / 2 + 1) {
+        struct sim_node *n = world_random(w);
+        if (n->running) {
+            world_crash(n, SIM_KILL);
+        }
+    }
+    for (unsigned i = 0; i < w->count; i++) {
+        const uint64_t latency_us = VERY_SLOW_DISK_US >> sim_rand(w->sim, 3);
+        sim_set_disk_latency(w->sim, w->nodes[i].address,
+                             sim_rand(w->sim, 3) == 0 ? 0 : latency_us);
+    }
+    if (!sim_run_until(w->sim, limit_ms, has_successor, &h)) {
+        world_violation(w, "a majority with slow disks elects no leader");
+        return;
+    }
+    leader = world_leader(w);
+    h.term = leader->cluster->raft.current_term;
+    sim_run(w->sim, SLOW_LEADER_MS);
+    if (world_leader(w) != leader || leader->cluster->raft.current_term != h.term) {
+        world_violation(w, "a majority with slow disks loses its leader");
     }
 }
 

@@ -276,8 +276,8 @@ static void set_full(struct sim_node *n, bool full)
 
 void faults_slow_disk(struct sim_node *n)
 {
-    static const uint64_t latencies_us[] = { 0, 20000, 100000, 600000 };
-    sim_set_disk_latency(n->w->sim, n->address, latencies_us[sim_rand(n->w->sim, 4)]);
+    static const uint64_t latencies_us[] = { 0, 20000, 100000, 600000, VERY_SLOW_DISK_US };
+    sim_set_disk_latency(n->w->sim, n->address, latencies_us[sim_rand(n->w->sim, 5)]);
     sim_count(n->w->sim, SIM_N_SLOW_DISK);
 }
 

@@ -65,6 +65,9 @@ void faults_begin(struct faults *f, struct sim_world *w, const struct plan *p);
 void faults_step(struct faults *f);
 /* Starts a node, and may set a crash point for it. */
 void faults_start(struct faults *f, struct sim_node *n);
+/* The latency of a disk whose writes take up to two seconds. The simulator delays a whole job by
+ * half to all of its latency, and a vote is one job of two writes. */
+#define VERY_SLOW_DISK_US 4000000
 /* Makes a node's disk slow, sometimes slower than an election. */
 void faults_slow_disk(struct sim_node *n);
 /* These repair one node, the network, and everything. */
@@ -104,8 +107,12 @@ void drill_flaky_reads(struct sim_world *w, struct sim_clients *clients);
 void drill_late_rejection(struct sim_world *w, struct sim_clients *clients);
 
 /* Transfers leadership, drains and stops leaders under load, with slow disks. None may take an
- * election timeout (sim_chores.c, like the next two). */
+ * election timeout (sim_chores.c, like the next three). */
 void drill_handovers(struct sim_world *w);
+
+/* Kills the leader and all other nodes but a bare majority, of which some have very slow disks.
+ * They must elect a leader, which commits and stays. */
+void drill_slow_election(struct sim_world *w);
 
 /* Makes one clock wrong, and then stops or crashes the leader, or drains all other nodes. */
 void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients);

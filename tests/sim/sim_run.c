@@ -159,6 +159,10 @@ static bool run_drills(struct run *r)
         drill_handovers(&r->w);
         healthy = heal_and_settle(r);
     }
+    if (healthy && several && r->plan.slow_disks) {
+        drill_slow_election(&r->w);
+        healthy = heal_and_settle(r);
+    }
     if (healthy && several && r->plan.chores && r->plan.one_wrong_clock) {
         drill_wrong_clock(&r->w, r->clients);
         healthy = heal_and_settle(r);

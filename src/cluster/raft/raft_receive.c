@@ -159,9 +159,14 @@ static bool accept_message(struct cluster *c, struct raft_message *m, struct clu
         /* Record the follower's progress, which is used to rank the followers by speed. */
         pacing_on_stored(c, p, m->append_entries_result.last_log_index);
         return true;
-    /* A node may request votes only for itself. */
-    case RAFT_REQUEST_VOTE: return m->request_vote.candidate_id == m->server_id;
+    case RAFT_REQUEST_VOTE:
+        /* The response would wait for the disk, and then end the election that it waited for. */
+        if (m->request_vote.pre_vote && election_vote_is_late(c)) {
+            return false;
+        }
+        return m->request_vote.candidate_id == m->server_id; /* A node asks only for itself. */
     case RAFT_REQUEST_VOTE_RESULT:
+        election_on_vote(c, &m->request_vote_result);
         return may_campaign(c) && vote_result_is_expected(c, &m->request_vote_result);
     /* A peer never sends this message. Snapshots arrive in chunks, and snapshot_receive.c creates
      * the message locally after the last chunk. */
@@ -218,6 +223,7 @@ void receive_raft(struct cluster *c, const struct transport_peer *from, const ui
 void record_leader_contact(struct cluster *c)
 {
     c->driver_state->leader_contact_ms = now_ms(c);
+    election_forget_delay(c);
     c->announce->leader_contact(c);
 }
 
