@@ -94,9 +94,10 @@ describe("usher-core", function()
         c:must(1, "book", "1", "ann", "A1")
         start(members.another(c), cluster.usher)
         process.wait_for("the dry run objects", 30, function()
-            local after = members.must(c, 2, "add-node", c.nodes[3].address, "--dry-run")[2]
-            return not after.serves and after.why:find "runs usher%-core"
+            local _, why = members.ask(c, 2, "add-node", c.nodes[3].address, "--dry-run")
+            return why and why:find "^CONFLICT .* runs usher%-core"
         end)
+        assert.is_false(members.must(c, 2, "add-node", c.nodes[3].address, "--dry-run", "--force")[2].serves)
         for _, words in ipairs { { "add-node" }, { "replace-node", c.nodes[2].address } } do
             words[#words + 1] = c.nodes[3].address
             assert.matches("^CONFLICT the cluster would stop.* runs usher%-core",

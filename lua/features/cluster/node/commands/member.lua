@@ -207,7 +207,12 @@ local add = command {
                 return nil, req.address .. " is already a member; nothing was changed", "CONFLICT",
                     ("if its data was lost, run replace-node %s %s"):format(req.address, req.address)
             end
-            return forecast(req.address, nil)
+            local cases, columns = forecast(req.address, nil)
+            if cases and cases[1].serves and not cases[2].serves and not req.force then
+                return nil, ("the cluster would stop (%s); nothing was changed"):format(cases[2].why), "CONFLICT",
+                    "correct that first; --force makes the change anyway"
+            end
+            return cases, columns
         end
         if not role_of(req.address) then print_forecast(ctx, req.address, nil) end
         local state, message, code, hint = run_change(ctx, "add", req.address, "", req.timeout, req.force)
