@@ -12,6 +12,7 @@ return {
         ["programme --by-day"] = "bounded: it looks for 31 days and 60 months with dates",
         ["remove-chart"] = "stepped: as set-hall",
         ["retire-plan"] = "paged: a page examines 300 events",
+        ["rollback-policy"] = "atomic: a deployment checks that the policy suits every event",
         ["sales-curves"] = "bounded: it plots 52 productions",
         ["set-hall"] = "stepped: the leader renames the hall's dates if they do not fit",
         ["set-price-list"] = "atomic: it looks for the current productions that use the list",

@@ -7,20 +7,23 @@ local HOLD = "hold final-1 $cy A20"
 local CONTACT = "set-contact $o --name Cy --email cy@example.org"
 local PAYMENT = [[ '{"orders":["$o"],"amount":$due,"email":"cy@example.org"}']]
 local SERIES = "set-series cup Cup 15 final-1 final-2"
+local MORE_DATES = "add-dates final 2027-02-03T19:30 2027-02-04T19:30"
+local OLD_SERIES = "set-series old Old 15 final-3 final-4"
 local RENEW = "job subscriptions/renew"
 
 local function after_plan(line)
-    return { SERIES, "set-series old Old 15 1 2",
+    return { MORE_DATES, SERIES, OLD_SERIES,
         "sell-subscription old FLOOR*1 --customer $cy --email cy@example.org --method cash",
         "open-renewal cup old 2027-01-20", RENEW, "plan-renewal cup", RENEW, RENEW, line }
 end
 
 local function after_opening(line)
-    return { SERIES, "set-series old Old 15 1 2",
+    return { MORE_DATES, SERIES, OLD_SERIES,
         "sell-subscription old FLOOR*1 --customer $cy --method cash", "open-renewal cup old 2027-01-20", RENEW, line }
 end
 
 local function after_paying(line) return { HOLD, CONTACT, "$cy POST /x/test-pay/pay" .. PAYMENT, line } end
+local function after_transfer(line) return { HOLD, CONTACT, "$cy POST /x/transfer/pay" .. PAYMENT, line } end
 
 --- Sets `$secret` to what the newest mail has.
 local function read_mail(pattern)
@@ -78,8 +81,7 @@ return {
         "change-subscriber $o A20 --seat A21 --reason view" },
     ["end-renewal"] = after_opening "end-renewal cup",
     ["plan-renewal"] = after_opening "plan-renewal cup",
-    ["wish-seats"] = { "add-dates final 2027-02-03T19:30 2027-02-04T19:30", SERIES,
-        "set-series old Old 15 final-3 final-4", "sell-subscription old A20 --customer $cy --method cash",
+    ["wish-seats"] = { MORE_DATES, SERIES, OLD_SERIES, "sell-subscription old A20 --customer $cy --method cash",
         "open-renewal cup old 2027-01-20", RENEW, "wish-seats $o --first A21" },
     ["GET /x/test-pay/checkout/:payment"] = after_paying "$cy GET /x/test-pay/checkout/$payment",
     ["GET /x/test-pay/return/:payment"] = after_paying "$cy GET /x/test-pay/return/$payment",
@@ -113,8 +115,20 @@ msgctxt "alarms:since" msgid "Since" msgstr "Alkaen"']], "remove-language fi" },
     ["retire-step"] = { plan_retirement, "retire-step $retirement --work [\"old\"]" },
     ["save-series"] = { 'save-series Cup {"default":1500} final-1 final-2' },
     ["set-series"] = { SERIES },
+    ["enter-ballot"] = { [[set-event final-2 --merge '{"ballot":true}']],
+        [[$cy enter-ballot final-2 $cy '{"email":"cy@example.org","consent":true}']] },
+    ["transfer-received"] = { HOLD, CONTACT, "$cy POST /x/transfer/pay" .. PAYMENT, function(venue, values)
+        values.reference = venue:must("transfers")[1].reference
+        return true
+    end, "transfer-received $reference 1.00" },
+    ["waive-fee"] = { 'set-price-list final {"currency":"EUR","prices":{"default":"9"},\z
+        "fees":[{"text":"Fee","amount":"1"}]}', SALE, "waive-fee $o --reason kind" },
+    ["GET /x/transfer/return/:payment"] = after_transfer "$cy GET /x/transfer/return/$payment",
+    ["GET /x/transfer/status/:payment"] = after_transfer "$cy GET /x/transfer/status/$payment",
+    ["POST /x/transfer/cancel/:payment"] = after_transfer "$cy POST /x/transfer/cancel/$payment {}",
     ["uncancel-event"] = { "cancel-orders final-1", "uncancel-event final-1" },
     ["uncancel-production"] = { "cancel-orders final-1", "uncancel-production final" },
+    uncancel = { SALE, "cancel $o", "uncancel $o" },
     ["verify-draw"] = { pass "3h", pass "1s", "place rush-1 $ann", "verify-draw rush-1" },
     ["verify-email-code"] = { "$cy request-email-code $cy new@example.org", read_mail "%f[%w]%d%d%d%d%d%d+%f[%W]",
         "$cy verify-email-code $cy $secret" },
