@@ -1,10 +1,12 @@
 -- The one code that a subscriber carries. The card of a pass is also the code that pays for its tickets, and a `use`
 -- records each order that was booked with it, or into which a card's ticket was split or has come back from resale.
 local codes = require "usher.codes"
+local money = require "usher.money"
 local price_lists = require "usher.price_lists"
 local qr = require "usher.qr"
 local texts = require "phrases"
 local tickets = require "usher.tickets"
+local words = require "words"
 
 local M = {}
 
@@ -221,6 +223,31 @@ function M.advertised(tx, order)
     return rows[1] and total == tx:terms(order).total and rows or nil
 end
 
+--- Returns the sentence that a price includes `fees` which are not refunded, in all languages. Without fees, it is nil.
+---@param fees integer
+---@param currency string
+---@return table<string, string>?
+function M.fees_note(fees, currency)
+    if fees <= 0 then return nil end
+    local label = {}
+    for language in pairs(words.fees_stay) do
+        label[language] = texts.text(language, "fees_stay", { price = money.localized(fees, currency, language) })
+    end
+    return label
+end
+
+--- Returns that sentence for the fees that the advertised price hides, which a cancellation would keep.
+---@param tx Tx
+---@param order Order
+---@return table<string, string>?
+function M.hidden_fees_note(tx, order)
+    local fees = 0
+    for _, line in ipairs(M.advertised(tx, order) and order.lines or {}) do
+        if line.refundable == false and not line.item then fees = fees + line.total end
+    end
+    return M.fees_note(fees, order.currency)
+end
+
 --- Adds the card to a mail with tickets.
 ---@param tx Tx
 ---@param mail { order: Order, language?: string }
@@ -228,7 +255,9 @@ function M.mail_part(tx, mail)
     local card = M.describe(tx, mail.order)
     if not card then return nil end
     local advice = card.text[(mail.language or ""):match "^%a*"] or card.text.en
-    return { text = ("%s: %s. %s"):format(card.name, card.code, advice), price_as = M.advertised(tx, mail.order),
+    local text, fees = ("%s: %s. %s"):format(card.name, card.code, advice), M.hidden_fees_note(tx, mail.order)
+    if fees then text = text .. " " .. texts.pick(fees, mail.language) end
+    return { text = text, price_as = M.advertised(tx, mail.order),
         attachments = { { name = "card.png", type = "image/png", body = qr.png(card.code) } } }
 end
 

@@ -63,12 +63,7 @@ local function give_back(tx, req)
     subscriptions.note_return(tx, order)
     local kept_before = money.kept(order)
     tx:cancel(order, places, { venue = true, owed = true })
-    local fees, preview = money.kept(order) - kept_before, {}
-    for language in pairs(words.fees_stay) do
-        local price = money.localized(fees, order.currency, language)
-        preview[language] = texts.text(language, "fees_stay", { price = price })
-    end
-    return { message = words.returned, preview = fees > 0 and preview or nil }
+    return { message = words.returned, preview = cards.fees_note(money.kept(order) - kept_before, order.currency) }
 end
 
 --- Returns a function that tells whether an event can replace one of `dates`.

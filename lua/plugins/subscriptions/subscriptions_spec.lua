@@ -186,11 +186,15 @@ describe("a subscription", function()
         assert.same({ "cancel-tickets", "change-date", "exchange-date" }, keeping(2, "A2")) -- The other date is dearer.
     end)
 
-    it("says which fees stay when a date is given back", function()
+    it("says which fees stay, in the checkout and when a date is given back", function()
         local fee = '{ text = "Fee", price = 150, per = "ticket", refundable = false },'
         open_house((POLICY:gsub("charges = {", "%0 " .. fee)))
-        local quote = ann:grants(("return-date %s 1 --dry-run"):format(pay(hold "A1 A2")))
+        local id = hold "A1 A2"
+        local note = ann:grants("subscription " .. id).fees_note.en
+        local quote = ann:grants(("return-date %s 1 --dry-run"):format(pay(id)))
         assert.equal("The price includes fees of €3.00, which are not refunded.", quote.preview.en)
+        local kept = house:grants(("cancel %s --dry-run"):format(id)).refunds[1].kept
+        assert.equal(("The price includes fees of €%.2f, which are not refunded."):format(kept / 100), note)
     end)
 
     it("can be a pass, which pays for tickets and admits them", function()

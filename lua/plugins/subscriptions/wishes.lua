@@ -126,6 +126,7 @@ local function describe(tx, req)
     local renewed = claim and claim.order and tx:order(claim.order)
     if renewed and renewed.customer ~= order.customer then renewed = nil end
     return { card = card, svg = card and req.svg and qr.svg(card.code) or nil, advertised = cards.advertised(tx, order),
+        fees_note = cards.hidden_fees_note(tx, order),
         called_off = called_off(tx, order), next = next_season(tx, order, claim, renewed),
         renewal = renewed and renewed.status == "held" and { order = renewed.id, text = words.renew_now } or nil }
 end
