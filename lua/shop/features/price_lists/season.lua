@@ -4,7 +4,8 @@ local collections = require "base.collections"
 local line_sources = require "base.line_sources"
 local requests = require "usher.test.season.requests"
 
-local PASS = "CARNET"
+local PASS, VOUCHER = "CARNET", "PROMO"
+local SET_VOUCHER = "set-code " .. VOUCHER .. " voucher --percent 20 --unlimited"
 
 local function with_seats(sale, seats)
     local words = {}
@@ -36,11 +37,20 @@ local function correct_sale(season, sold, wanted, command, seat, ...)
     return true
 end
 
---- A ticket whose type has changed, or that was added, costs what it would have cost if sold so.
+local function fees_of_terms(season, id)
+    local sum = 0
+    for _, line in ipairs(season:read("usher:bill", id).lines) do
+        if line.source == "terms" then sum = sum + line.gross end
+    end
+    return sum
+end
+
+--- A ticket whose type has changed, or that was added, costs what it would have cost if sold so. The terms'
+--- fees come on top.
 local function one_price(season, step)
     if step.words[1] ~= "correct-sale" or not step.ok then return nil end
     local direct = season.direct_sale
-    local price = season.views[direct.order].order.price
+    local price = season.views[direct.order].order.price - fees_of_terms(season, direct.order)
     if price ~= direct.price then
         return ("after %s, an order from %s costs %d, but %d if it is sold so")
             :format(step.words[4], step.words[6], price, direct.price)
@@ -158,9 +168,75 @@ local function correct_again(season, id, position, ...)
     return true
 end
 
---- A change followed by its opposite leaves the price, the debt, the refund and the uses of codes as they were.
+--- Each of these changes something that a sale has depended on. It gets a copy of the price list `show` to edit.
+local UPHEAVALS = {}
+
+function UPHEAVALS.cut(list) list.prices = { default = "7", best = "8" } end
+function UPHEAVALS.rise(list) list.prices = { default = "77", best = "88" } end
+function UPHEAVALS.fee(list) list.fees = { { text = "Service", amount = "3.33", per = "ticket" } } end
+function UPHEAVALS.tax(list) list.taxes = { { text = "VAT", percent = 21, included = false } } end
+function UPHEAVALS.type(list) list.types = { { type = "junior", name = "Junior", prices = { default = "5" } } } end
+function UPHEAVALS.code(_, season) season:send("admin", SET_VOUCHER .. " --category nowhere") end
+
+local JUDGED_AGAIN = collections.set_of "unknown_ticket_type code_not_for_event code_not_for_category"
+
+--- Moves a ticket to a free seat of its row. Returns whether it has, and what is wrong.
+local function move_along_row(season, id, ticket)
+    local before, fees = standing_of(season, id), fees_of_terms(season, id)
+    for number = 1, 8 do
+        local seat = ticket.seat:gsub("%d+$", number)
+        local words = { "move", id, ticket.code, ticket.event .. ":" .. seat }
+        local step = seat ~= ticket.seat and season:send("admin", words)
+        if step and step.ok then
+            local after, fee = standing_of(season, id), fees_of_terms(season, id) - fees
+            if after.price ~= before.price + fee then
+                return true, ("has changed the price from %d to %d, with a fee of %d")
+                    :format(before.price, after.price, fee)
+            end
+            return true, after.uses ~= before.uses and ("has changed the uses of codes to %s"):format(after.uses) or nil
+        end
+        local reason = step and step.text:match '"reason":"([%w_]+)"'
+        if JUDGED_AGAIN[reason] then return false, "is rejected with " .. reason end
+    end
+    return false
+end
+
+--- The action `move-equally ORDER POSITION UPHEAVAL...`. It puts the prices and the code back afterwards.
+local function move_equally(season, id, position, ...)
+    season.detour_problem = nil
+    local ticket, json = tickets_of(season, id)[tonumber(position)], require("usher.test.core").json
+    local list, text = season:read("usher:price-list", "show")
+    if not (ticket and list and ticket.seat:find "%d$") then return false end
+    local changed = json.decode(text)
+    for _, name in ipairs { ... } do UPHEAVALS[name](changed, season) end
+    season:send("admin", { "set-price-list", "show", json.encode(changed) })
+    local has_moved, problem = move_along_row(season, id, ticket)
+    season:send("admin", { "set-price-list", "show", text })
+    season:send("admin", SET_VOUCHER)
+    season.detour_problem = problem and ("a move of %s to an equal seat %s"):format(id, problem)
+    return has_moved or problem ~= nil
+end
+
+--- A change followed by its opposite leaves the price, the debt, the refund and the uses of codes as they were. So does
+--- a move to an equal seat, whatever has happened to prices, codes and types. The terms' fees come on top.
 local function kept_terms(season, step)
-    return step.words[1] == "correct-again" and step.ok and season.detour_problem or nil
+    local is_judged = step.words[1] == "correct-again" or step.words[1] == "move-equally"
+    return is_judged and step.ok and season.detour_problem or nil
+end
+
+--- Moves a ticket of any booking after some upheavals. Chance would rarely sell seats with a type and the voucher.
+local function move_after_upheavals(draw)
+    local order = draw.random:chance(80) and draw:order(function(one)
+        return one.status == "booked" and one.seats[1] and not one.seats[1].count
+    end)
+    if not order then
+        local row, number = draw:pick { "A", "B" }, draw.random:int(1, 5)
+        return { "book", draw:pick { "show-1", "show-2" }, draw:guest(), row .. number, row .. number + 1 .. "=child",
+            "--method=cash", "--code=" .. VOUCHER }
+    end
+    local words = { "move-equally", order.order, tostring(draw.random:int(1, math.min(#order.seats, 3))) }
+    for _ = 1, draw.random:int(0, 2) do words[#words + 1] = draw:pick(collections.sorted_keys(UPHEAVALS)) end
+    return words, "admin"
 end
 
 local function has_pass(order)
@@ -223,8 +299,9 @@ end
 
 ---@type SeasonPart
 return {
-    setup = { "set-code " .. PASS .. " pass --uses 12" },
-    actions = { ["correct-sale"] = correct_sale, ["correct-again"] = correct_again },
-    moves = { ["correct a sale"] = correct, ["correct a ticket again"] = correct_twice },
+    setup = { "set-code " .. PASS .. " pass --uses 12", SET_VOUCHER },
+    actions = { ["correct-sale"] = correct_sale, ["correct-again"] = correct_again, ["move-equally"] = move_equally },
+    moves = { ["correct a sale"] = correct, ["correct a ticket again"] = correct_twice,
+        ["move to an equal seat"] = move_after_upheavals },
     laws = { one_price = one_price, kept_terms = kept_terms },
 }
