@@ -181,6 +181,7 @@
 --- `masks` returns, for the position of each secret word of a request, how many of its first bytes may be shown.
 --- `definition` is a table as for `command`, or nil if the command is unknown.
 ---@field masks fun(words: string[], definition?: table): table<integer, integer>
+---@field rule_names fun(vm: any): table<string, true> The rules of all rulesets of the policy in a VM of a spec.
 local native = {}
 
 --- A value for a `<close>` variable.
@@ -292,6 +293,8 @@ local native = {}
 ---@field user string
 ---@field words string[] The command and its arguments.
 ---@field code? string The error code, if the request was rejected.
+---@field request_id? string The ID that the caller, its client or a node has given it.
+---@field rule? string The rule that rejected it.
 ---@field orders string[] The orders that it created.
 ---@field rebuilt boolean Whether the replay has rebuilt the state that the request originally saw.
 

@@ -47,6 +47,10 @@ M.where = nil
 ---@type fun(name: string)
 M.begin_rule = nil
 
+--- Tells the author of a likely mistake, in specs, dry runs and rehearsals. The VM sets this field.
+---@type fun(text: string)
+M.warn = nil
+
 --- Returns whether the request ignores a rejection by this rule. features/assembly/start.lua sets this field.
 ---@type fun(tx: Tx, rule: Rule): boolean
 M.skips = nil
@@ -85,11 +89,20 @@ M.protected_call = pcall
 
 local CHECK_ADVICE = "end it with `return true`, or reject with `return nil, { message = ... }` or deny{}"
 
--- Raises an error about a bug in one of a rule's functions. `member` is the function's name, "check" or "seat". The
--- message says where that function is defined, and ends with text:format(...).
-local function raise_rule_error(rule, member, text, ...)
+-- Names one of a rule's functions, and where it is defined. `member` is the function's name, "check" or "seat".
+local function named(rule, member)
     local where = rule.plugin and rule.where[member] or M.where(rule[member])
-    local message = ("the %s of the rule '%s' (%s) "):format(member, rule.name, where) .. text:format(...)
+    return ("the %s of the rule '%s' (%s) "):format(member, rule.name, where)
+end
+
+-- It is no error, because a deployed rule may rely on it.
+local function warn_of_zero(rule, member)
+    M.warn(named(rule, member) .. "returned 0, which is true in Lua and allows the request: return true or false")
+end
+
+-- Raises an error about a bug in one of a rule's functions.
+local function raise_rule_error(rule, member, text, ...)
+    local message = named(rule, member) .. text:format(...)
     if rule.plugin then rule.fail(message) end -- Raises the error on behalf of the plugin.
     error(message, 0)
 end
@@ -132,6 +145,7 @@ local function check_result(rule, ok, ...)
     local result = ... -- The function's first result, or the error if it failed.
     if not ok then return raised_denial(rule, "check", result) end
     if result == true then return nil end -- A shortcut for the usual case, to avoid the type() calls below.
+    if result == 0 then warn_of_zero(rule, "check") end
     if result and type(result) ~= "table" and type(result) ~= "string" then return nil end
     -- returned_denial() builds the rejection for nil or false, and raises an error for a table or a string.
     return returned_denial(rule, select("#", ...), ...)
@@ -160,6 +174,7 @@ local function judge_seats(tx, ask, rule)
             local ok, result = M.protected_call(rule.seat, tx, ask, seat, place) -- On failure, `result` is the error.
             if not ok then return with_seat(seat, raised_denial(rule, "seat", result)) end
             if not result then return { seat = seat, message = rule.message } end
+            if result == 0 then warn_of_zero(rule, "seat") end
         end
     end
 end
@@ -279,16 +294,29 @@ local function run_observers(tx, ask, event, trace, rules)
     end
 end
 
+--- Adds the result of a rule that the real request would not reach. The rule may rely on those before it, so it is left
+--- out if it fails.
+local function trace_unreached(tx, ask, event, trace, rule)
+    local ok, denial = M.limited_call(OBSERVERS_END_PERCENT, evaluate, tx, ask, rule)
+    if not ok then return end
+    add_trace(trace, rule, event, denial and not M.skips(tx, rule) and with_defaults(tx, rule, denial) or nil)
+end
+
 -- Runs the rules for one event and returns the first rejection, or nil. If the list `trace` is given, the function
 -- continues after a rejection and adds each rule's result to the list. `only` replaces the event's rules.
-local function judge_at(tx, ask, event, trace, is_real, only)
-    local first, settings = nil, tx:settings(event)
+-- `first` is the rejection at an earlier event.
+local function judge_at(tx, ask, event, trace, is_real, only, first)
+    local settings = tx:settings(event)
     local rules = only or settings.judges[ask.verb] -- The policy's rules for this kind of request.
     if plugins.rules and not only then rules = plugins.add_rules(rules, ask.verb) end
     local seen = settings.stages_of and stages.for_rules(tx, ask) or ask
     for i = 1, #rules do
         local rule = rules[i]
-        if not rule.exempts or not is_exempt(rule, ask) then
+        if rule.exempts and is_exempt(rule, ask) then
+            if trace then add_trace(trace, rule, event, nil, exempting_role(rule, ask)) end
+        elseif first then
+            trace_unreached(tx, ask, event, trace, rule)
+        else
             ---@type table|false|nil
             local denial = evaluate(tx, ask, rule, false, seen)
             -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
@@ -298,9 +326,7 @@ local function judge_at(tx, ask, event, trace, is_real, only)
             elseif denial then
                 return denial
             end
-            first = first or denial or nil -- Remember the first rejection. `or nil` turns false into nil.
-        elseif trace then
-            add_trace(trace, rule, event, nil, exempting_role(rule, ask))
+            first = denial or nil
         end
     end
     if is_real and (plugins.rules or settings.observers[1]) then run_observers(tx, ask, event, trace) end
@@ -323,9 +349,8 @@ function M.judge(tx, ask, trace, is_real)
     end
     local first -- The first rejection. A dry run continues after it, to evaluate the remaining events.
     for _, event in ipairs(asks.events_to_evaluate(ask, events)) do
-        local denial = judge_at(tx, asks.for_event(ask, event), event, trace, is_real)
-        if denial and not trace then return denial end
-        first = first or denial
+        first = judge_at(tx, asks.for_event(ask, event), event, trace, is_real, nil, first)
+        if first and not trace then return first end
     end
     return first
 end

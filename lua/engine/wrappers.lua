@@ -294,7 +294,9 @@ local function chain(definition, wrappers, key)
                 raise(("%s: the wrapper of %s %s"):format(M.where(wrapper), name, text), 0)
             end
             local function proceed(request)
-                if type(request) ~= "table" then error("proceed expects the request, as in proceed(req)", 2) end
+                if type(request) ~= "table" then
+                    misused(("passed a %s, but proceed expects the request, as in proceed(req)"):format(type(request)))
+                end
                 if has_succeeded then misused "called proceed again after it had succeeded; keep its first response" end
                 has_proceeded = true
                 local response

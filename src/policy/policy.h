@@ -14,6 +14,7 @@
 #include "store/store.h"
 
 struct policy;
+struct policy_response;
 
 struct policy_options {
     uint64_t seed[2];          /* Seeds order IDs and tx:random. It must be unpredictable. */
@@ -46,8 +47,12 @@ void policy_explain_quotas(struct policy *p);
  * and calls. */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);
 
-/* Appends metrics about the CPU cost of each rule to `out`, in the Prometheus text format. */
+/* Appends each rule's CPU cost and rejections to `out`, in the Prometheus text format. */
 void policy_metrics(const struct policy *p, struct buf *out);
+/* Counts a response for the metrics if a rule has rejected the request. */
+void policy_count_rejection(struct policy *p, const struct policy_response *response);
+/* Returns the latest likely mistake that the VM has met without failing, or "". */
+const char *policy_warning(const struct policy *p);
 
 struct line_profile;
 
@@ -107,13 +112,15 @@ struct policy_response {
     struct span order, order2;
     struct ledger_range entries; /* On success, what the command itself added to the ledger. */
     bool wrote;                  /* True if the call made a state change. */
-    bool is_overflow; /* The call has failed because it exceeded TRANSACTION_BYTES_MAX. */
+    bool is_overflow;   /* The call has failed because it exceeded TRANSACTION_BYTES_MAX. */
+    bool is_wrong_call; /* The error is that of a method of `tx` that a hook has called wrongly. */
 };
 /* Returns whether the policy or a plugin has failed, as opposed to granting or rejecting the
  * request. The log, `doctor` and the rehearsal all go by this. */
 static inline bool policy_response_is_failure(const struct policy_response *r)
 {
-    return r->code == ERR_INTERNAL || (r->code == ERR_TOOBIG && r->is_overflow);
+    return r->code == ERR_INTERNAL || (r->code == ERR_TOOBIG && r->is_overflow) ||
+           (r->code != 0 && r->is_wrong_call);
 }
 /* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a);

@@ -109,11 +109,25 @@ local function recorded_target(downloaded, wanted)
     return with_policy(target)
 end
 
+--- Returns a debug target for the request to which a caller has given this ID, or nil.
+---@param downloaded ReplayWindow
+---@param id string
+---@return DebugTarget?
+local function by_request_id(downloaded, id)
+    local found = {}
+    for request in downloaded:requests() do found[#found + 1] = request.request_id == id and request or nil end
+    if found[2] then
+        text.fail("BADARG", ("several requests have the request ID %s"):format(text.command { id }),
+            "choose " .. list_of(found))
+    end
+    return found[1] and recorded_target(downloaded, found[1])
+end
+
 --- Returns a debug target for a recorded request. `id` is "812.3" (a request in log entry 812), "812.r1" (a rejected
 --- request, which is not in the log), or just "812" if that entry has only one request.
 ---@param id string
 ---@return DebugTarget
-function M.request(id)
+local function by_position(id)
     -- A malformed ID gets an index that no log entry has, and is reported below as not found.
     local index = math.tointeger(id:match "^%d+") or math.maxinteger
     local downloaded = window.download(math.max(index, 1), index)
@@ -144,7 +158,17 @@ function M.request(id)
     return text.fail("NOTFOUND", ("there is no request %s"):format(id), downloaded:warning() or LIST_HINT)
 end
 
---- Returns a debug target for the recorded request that created an order.
+--- Returns a debug target for a request as `policy requests` lists it, or else for the one with this request ID.
+---@param id string
+---@return DebugTarget
+function M.request(id)
+    local is_found, result = pcall(by_position, id)
+    if is_found then return result end
+    local is_absent = type(result) == "table" and result.code == "NOTFOUND"
+    return is_absent and by_request_id(window.download(), id) or error(result, 0)
+end
+
+--- Returns a debug target for the recorded request that created an order, or else for the one with this request ID.
 ---@param order string
 ---@return DebugTarget
 function M.order(order)
@@ -157,7 +181,10 @@ function M.order(order)
         end
     end
     if not creator then
-        text.fail("NOTFOUND", ("no request in the replay window created the order %s"):format(text.command { order }),
+        local named = by_request_id(downloaded, order)
+        if named then return named end
+        text.fail("NOTFOUND", ("no request in the replay window created the order %s, or has that request ID")
+            :format(text.command { order }),
             others[1] and "these requests name it: " .. list_of(others)
                 or LIST_HINT .. "; `timeline order` finds an older one, and `scratch --at` opens the state before it")
     end

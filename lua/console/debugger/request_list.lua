@@ -13,6 +13,8 @@ local DEFAULT_LAST = 50
 
 local function note(message) io.stderr:write(message, "\n") end
 
+local function if_text(bytes) return bytes and utf8.len(bytes) and bytes end
+
 --- Converts an age such as "15m", or a date and time in UTC, to milliseconds since 1970. `option` is the name of the
 --- command-line option, for the error message.
 local function parse_time(option, value, now)
@@ -30,15 +32,15 @@ local function parse_time(option, value, now)
         :format(option, value))
 end
 
---- Returns whether every search term in `texts` occurs in the request's user, error code, arguments or new orders. Case
---- is ignored.
+--- Returns whether every search term in `texts` is the request's ID, or occurs in its user, error code, rule, arguments
+--- or new orders. Case is ignored in those. A part of an ID does not count, because most IDs are random.
 ---@param request RecordedRequest
 local function mentions_all(request, texts)
     if not texts[1] then return true end
-    local all = table.concat({ request.user, request.code or "", table.concat(request.words, " "),
+    local all = table.concat({ request.user, request.code or "", request.rule or "", table.concat(request.words, " "),
         table.concat(request.orders, " ") }, " "):lower()
     for _, wanted in ipairs(texts) do
-        if not all:find(wanted:lower(), 1, true) then return false end
+        if wanted ~= request.request_id and not all:find(wanted:lower(), 1, true) then return false end
     end
     return true
 end
@@ -91,7 +93,8 @@ return function(options)
     local rows, columns = json.list(), { "request", "time", "user", "result", "command" }
     for i, request in ipairs(requests) do
         rows[i] = { request = request.id, time = request.time, user = request.user, result = request.code or "OK",
-            command = window.masked_command(request) }
+            command = window.masked_command(request), rule = if_text(request.rule),
+            request_id = if_text(request.request_id) }
     end
     if options.replay and requests[1] then
         local first = 1
@@ -101,6 +104,8 @@ return function(options)
             replay_rows(downloaded, requests[first].index, table.move(rows, first, #rows, 1, {}))
         end
         table.move({ "rule", "steps", "reproduced", "command" }, 1, 4, #columns, columns)
+    else
+        columns[#columns + 1] = "rule"
     end
     printers.new(window.invocation.format):print(json.encode(rows), json.encode(columns))
     if count > #rows then note(("These are the last %d of %d requests; --last N lists more."):format(#rows, count)) end

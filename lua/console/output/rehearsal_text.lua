@@ -7,9 +7,15 @@ local M = {}
 
 local EXAMPLES = 3
 
-local DIFFERENT = { { "refused_now", "now rejected" }, { "granted_now", "now accepted" },
-    { "other_seats", "with different seats" }, { "other_price", "with a different price" },
-    { "other_hold", "held for a different time" } }
+--- The kinds of difference. With `has_seats`, the number of seats follows.
+local DIFFERENT = {
+    { "refused_now", "now rejected", has_seats = true }, { "granted_now", "now accepted", has_seats = true },
+    { "other_refusal", "rejected with a different code" }, { "other_seats", "with different seats", has_seats = true },
+    { "other_price", "with a different price", has_seats = true },
+    { "other_hold", "held for a different time", has_seats = true },
+    { "other_ledger", "with different amounts in the ledger" }, { "other_data", "with different stored data" },
+    { "other_jobs", "with different jobs" }, { "other_messages", "with different messages" },
+}
 
 local function counted(n, what) return ("%d %s%s"):format(n, what, n == 1 and "" or "s") end
 
@@ -29,39 +35,95 @@ end
 
 local function is_repriced(example) return example.was == example.now and example.money ~= 0 end
 
---- Returns the first few examples, and the first with another price if that is not among them.
+--- Returns the first example of each kind, and further ones if those are few. An older node names no kinds.
 local function examples_of(report)
-    local chosen, has_price = {}, false
-    for i, example in ipairs(report.examples or {}) do
-        if i <= EXAMPLES or is_repriced(example) and not has_price then chosen[#chosen + 1] = example end
-        has_price = has_price or is_repriced(example)
+    local examples, is_first, seen, spare = report.examples or {}, {}, {}, EXAMPLES
+    for i, example in ipairs(examples) do
+        local kind = example.kind or ("%s %s %s"):format(example.was, example.now, is_repriced(example))
+        is_first[i], seen[kind] = not seen[kind], true
+        if is_first[i] then spare = spare - 1 end
+    end
+    local chosen = {}
+    for i, example in ipairs(examples) do
+        if is_first[i] or spare > 0 then chosen[#chosen + 1] = example end
+        if not is_first[i] then spare = spare - 1 end
     end
     return chosen
 end
 
-local function summary(report, kind)
-    local requests = report.requests or 0
-    if requests == 0 then return "there are no recorded requests to rehearse yet" end
-    if report.same == requests then
-        return ("rehearsed: the last %s would get the same result"):format(counted(requests, "request"))
-    end
-    local lines = { ("rehearsed: of the last %s, %d would get the same result"):format(
-        counted(requests, "request"), report.same) }
+local function result_of(example)
+    if example.message or example.change then return example.message or example.change end
+    if example.was ~= example.now then return "accepted instead of " .. example.was end
+    local before = is_repriced(example) and example.money_before
+    if before then return ("%d instead of %d"):format(before + example.money, before) end
     for _, difference in ipairs(DIFFERENT) do
-        local field, description = difference[1], difference[2]
-        local tally = report[field] or {}
-        if (tally.count or 0) > 0 then
-            lines[#lines + 1] = ("  %d %s: %s%s"):format(tally.count, description, counted(tally.seats, "seat"),
-                field == "refused_now" and rules_of(report) or field == "other_price" and prices_of(report) or "")
-        end
+        if difference[1] == example.kind then return difference[2] end
     end
+end
+
+local function difference_line(report, difference)
+    local field, tally = difference[1], report[difference[1]]
+    local count = type(tally) == "table" and tally.count or tally
+    if (count or 0) == 0 then return nil end
+    local line = ("  %d %s"):format(count, difference[2])
+    if difference.has_seats then line = line .. ": " .. counted(tally.seats, "seat") end
+    if field == "refused_now" then return line .. rules_of(report) end
+    return field == "other_price" and line .. prices_of(report) or line
+end
+
+--- Says how much the replayed requests prove.
+local function evidence(report)
+    local sales = report.sales or 0
+    if sales > 0 then return ("%d of them %s"):format(sales, sales == 1 and "was a sale" or "were sales") end
+    if (report.holds or 0) > 0 then return "none of them was a completed sale" end
+    return "none of them was a sale, so the rehearsal says nothing about sales"
+end
+
+local function summary(report)
+    local requests, lines = report.requests or 0, {}
+    if requests == 0 then
+        lines[1] = (report.unaffected or 0) > 0 and "no recorded requests ran the policy, so nothing was rehearsed"
+            or "there are no recorded requests to rehearse yet"
+    elseif report.same == requests then
+        lines[1] = ("rehearsed: no difference was found in the last %s; %s")
+            :format(counted(requests, "request"), evidence(report))
+    else
+        lines[1] = ("rehearsed: of the last %s, %d would be decided differently; %s")
+            :format(counted(requests, "request"), requests - report.same, evidence(report))
+    end
+    for _, difference in ipairs(DIFFERENT) do lines[#lines + 1] = difference_line(report, difference) end
     for _, example in ipairs(examples_of(report)) do
-        local before = is_repriced(example) and example.money_before
-        local result = example.message or before and ("%d instead of %d"):format(before + example.money, before)
+        local result = result_of(example)
         lines[#lines + 1] = ("  for example `%s`%s"):format(example.command or "?", result and ": " .. result or "")
     end
-    if kind ~= "deployment" then lines[#lines + 1] = ("`usher %s rehearse PATH` shows the full report"):format(kind) end
     return table.concat(lines, "\n")
+end
+
+local function gap(report, kind)
+    if report.not_rebuilt == 0 then return nil end
+    return counted(report.not_rebuilt, "request") .. " could not be replayed, as after a random choice or under an "
+        .. "earlier policy, so the rehearsal says nothing about how this " .. kind .. " treats them"
+end
+
+--- Returns the response of `policy rehearse` or `plugin rehearse` in sentences.
+---@param report table
+---@return string
+function M.text(report)
+    local kind = report.plugin and "plugin" or "policy"
+    local lines = { summary(report) }
+    lines[#lines + 1] = gap(report, kind)
+    if report.nodes_missing > 0 then
+        lines[#lines + 1] = ("%d of the nodes did not send the requests that they had rejected")
+            :format(report.nodes_missing)
+    end
+    if report.migration and report.migration.steps > 0 and not report.migration.error then
+        lines[#lines + 1] = ("the migration succeeds in %s"):format(counted(report.migration.steps, "step"))
+    end
+    local failure = verdict.failure(report)
+    lines[#lines + 1] = failure and "warning: " .. failure
+    for _, warning in ipairs(verdict.warnings(report, kind)) do lines[#lines + 1] = "warning: " .. warning end
+    lines[#lines + 1] = "`-w json` shows the full report"
+    return verdict.printable(table.concat(lines, "\n"))
 end
 
 -- A rehearsal changes nothing, so another node can repeat it.
@@ -77,6 +139,7 @@ local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
 ---@param args string[] The user's arguments.
 ---@return integer rejected
 ---@return boolean? sample_fails
+---@return table? report
 function M.run(connection, kind, words, args)
     local function send(...) -- A stream has no time limit.
         local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
@@ -98,7 +161,9 @@ function M.run(connection, kind, words, args)
         program.note("the rehearsal was skipped: " .. problem.message)
         return 0
     end
-    return M.judge(host.json.decode(json), kind, args)
+    local report = host.json.decode(json)
+    local rejected, sample_fails = M.judge(report, kind, args)
+    return rejected, sample_fails, report
 end
 
 --- Does for a report what `run` does after its rehearsal.
@@ -108,11 +173,8 @@ end
 ---@return integer rejected
 ---@return boolean? sample_fails
 function M.judge(report, kind, args)
-    if not report.stopped then program.note(verdict.printable(summary(report, kind))) end
-    if report.not_rebuilt > 0 then
-        program.note(counted(report.not_rebuilt, "request") .. " could not be replayed, as after a random choice or "
-            .. "under an earlier policy, so the rehearsal says nothing about how this " .. kind .. " treats them")
-    end
+    if not report.stopped then program.note(verdict.printable(summary(report))) end
+    if gap(report, kind) then program.note(gap(report, kind)) end
     for _, warning in ipairs(verdict.warnings(report, kind)) do program.note("warning: " .. warning) end
     if not program.has_option(args, "--force") then
         local message, hint = verdict.refusal(report, kind)

@@ -5,9 +5,13 @@ local function hide(masker, example)
     local words = {}
     for word in example.command:gmatch "[^ ]*" do words[#words + 1] = word end
     local command = table.concat(masker:arguments(words, example.index), " ")
-    -- A rule's message can quote anything about the request's customer.
-    example.message = example.message and (command ~= example.command and "***"
-        or example.message:gsub("%w[%w_.@+-]*%f[%W]", function(word) return masker:word(word, example.index) end))
+    -- A rule's message and a stored value can quote anything about the request's customer.
+    local function masked(text)
+        if command ~= example.command then return "***" end
+        return (text:gsub("%w[%w_.@+-]*%f[%W]", function(word) return masker:word(word, example.index) end))
+    end
+    example.message = example.message and masked(example.message)
+    example.change = example.change and masked(example.change)
     example.command = command
 end
 

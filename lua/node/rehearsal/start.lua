@@ -29,7 +29,8 @@ local function parse_since(text)
     return valid and ms >= 0 and ms or nil
 end
 
-local LAST_DEFAULT = 1000 -- The number of requests to replay if neither --last nor --since is given.
+--- The number of requests to replay if neither --last nor --since is given. The commands share it equally.
+local LAST_DEFAULT = 1000
 
 local KNOWN_MAX, OLDEST_ORDERS = 8, 3
 
@@ -124,12 +125,13 @@ end
 
 --- The fields of a report that a table shows.
 M.COLUMNS = { "requests", "same", "refused_now", "granted_now", "other_seats", "other_price", "other_hold",
-    "other_refusal", "policy_failed", "not_rebuilt", "nodes_missing" }
+    "other_ledger", "other_data", "other_jobs", "other_messages", "other_refusal", "policy_failed", "not_rebuilt",
+    "nodes_missing" }
 
 --- Replays the requests that `req` selects, and returns the report, or nil, message, code and hint.
 ---@param node table
 ---@param ctx table
----@param req { last?: integer, since?: string, quick?: boolean, limit_ms?: integer }
+---@param req { last?: integer, since?: string, quick?: boolean, limit_ms?: integer, needs_no_lines?: boolean }
 ---@param candidate { bundle?: string[], active?: string[], plugin?: string[], is_active?: boolean, profile?: integer }
 --- `bundle` has the name and the text of each file of a policy, and `active` has those of the active policy. `plugin`
 --- has the plugins' names, and then the words that install them, as src/policy/trial/rehearse.h describes.
@@ -143,12 +145,16 @@ function M.run(node, ctx, req, candidate)
             :format(req.since), "BADARG"
     end
     local first_plugin = candidate.plugin and candidate.plugin[1]:match "[^! ]+"
+    local lists_lines = req.quick and candidate.active and not req.needs_no_lines
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
     local options = { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
         active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
         quick = req.quick and 1 or nil, sample = req.quick and sample_purchases(first_plugin) or {},
-        limit_ms = req.limit_ms,
-        profile = candidate.profile, since = since, last = req.last or not since and LAST_DEFAULT or nil }
+        limit_ms = req.limit_ms, lists_lines = lists_lines and 1 or nil,
+        profile = candidate.profile, since = since, last = req.last }
+    if not (req.last or since) then
+        options.last, options.shares_last = LAST_DEFAULT, not candidate.profile and 1 or nil
+    end
     local report, message, code, hint = node.rehearse(options)
     if code == "NOTFOUND" then -- A new snapshot has replaced the chosen one.
         report, message, code, hint = node.rehearse(options)
@@ -175,12 +181,12 @@ end
 --- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales, or breaks. Returns the response with
 --- the rehearsal's warnings, or nil, message, code and hint.
 ---@param kind "policy"|"plugin"
----@param rehearse fun(options: { quick: boolean }): table?, ...
+---@param rehearse fun(options: { quick: boolean, needs_no_lines: boolean }): table?, ...
 ---@param deploy fun(): table?, ...
 ---@return table? response
 ---@return any ...
 function M.guarding(kind, rehearse, deploy)
-    local report, why, why_code, why_hint = rehearse { quick = true }
+    local report, why, why_code, why_hint = rehearse { quick = true, needs_no_lines = true }
     if not report then
         why, why_hint = verdict.without_report({ message = why, code = why_code, hint = why_hint }, kind)
         return nil, why, why_code, why_hint

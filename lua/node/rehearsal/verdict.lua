@@ -75,23 +75,30 @@ function M.sample_error(report, what)
         :format(what, sample.guest and " TO GUESTS" or "", sample.code, sample.message))
 end
 
+--- Returns a warning if at least half of the sales, or else of the holds, would have been rejected.
+local function lost_sales(report, kind)
+    for _, what in ipairs { "sale", "hold" } do
+        local count, refused = report[what .. "s"] or 0, report[what .. "s_refused"]
+        if count > 0 and refused * 2 >= count then
+            return ("this %s %swould have rejected %d of the last %d %s%s"):format(kind,
+                report.sample_sold and "" or "may stop all sales: it ", refused, count, what, count == 1 and "" or "s")
+        end
+    end
+end
+
 --- Returns what speaks against a deployment without stopping it.
 ---@param report table
 ---@param kind "policy"|"plugin"|"deployment"
 ---@return string[]
 function M.warnings(report, kind)
-    local warnings, sample, sales = {}, report.sample, report.sales or 0
+    local warnings, sample = {}, report.sample
     if has_failed(sample) then
         warnings[1] = not M.failure(report) and M.sample_error(report, kind) or nil
     elseif sample and sample.code then
         warnings[1] = M.printable(("a sample purchase fails: %s %s"):format(sample.code, sample.message))
     end
-    -- If all holds are rejected, their confirmations may still be replayed successfully, so half of the sales suffice.
-    if not M.failure(report) and sales > 0 and report.sales_refused * 2 >= sales then
-        warnings[#warnings + 1] = ("this %s %swould have rejected %d of the last %d sale%s")
-            :format(kind, report.sample_sold and "" or "may stop all sales: it ", report.sales_refused, sales,
-                sales == 1 and "" or "s")
-    end
+    warnings[#warnings + 1] = not M.failure(report) and lost_sales(report, kind) or nil
+    warnings[#warnings + 1] = report.warning and M.printable(report.warning)
     return warnings
 end
 

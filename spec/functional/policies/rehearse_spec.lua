@@ -80,7 +80,7 @@ describe("policy rehearse", function()
         local order = c:must(1, "orders", "--customer", "cid", "--linearizable")[1].order
         c:must(1, "cancel", order)
         local report = rehearse(1, policy(2, 500), "--last", "2")
-        assert.same({ 2, 2 }, { report.requests, report.same })
+        assert.same({ 1, 1, 1 }, { report.requests, report.same, report.unaffected })
         assert.equal(1, rehearse(1, policy(3, 500), "--last", "2").granted_now.count)
     end)
 

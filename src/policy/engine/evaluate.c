@@ -303,7 +303,7 @@ static void clear_response(struct policy_response *out)
     out->index = 0;
     out->order = out->order2 = span_make(NULL, 0);
     out->entries = (struct ledger_range){ 0, 0 };
-    out->wrote = out->is_overflow = false;
+    out->wrote = out->is_overflow = out->is_wrong_call = false;
 }
 
 static void evaluate_call(struct policy *p, struct store *s, const struct call *call,
@@ -350,7 +350,7 @@ static void evaluate_call(struct policy *p, struct store *s, const struct call *
     } else if (out->code == 0 && (out->json.failed || out->fields.failed || out->facts.failed)) {
         out->code = error_set(&out->error, ERR_NOMEM, "out of memory for the response");
     }
-    if ((out->code == ERR_INTERNAL || out->code == ERR_TOOBIG) && p->plugins.failed[0] != 0) {
+    if ((out->code == ERR_TOOBIG || policy_response_is_failure(out)) && p->plugins.failed[0] != 0) {
         error_hint(&out->error, "fix the plugin, or turn it off with `plugin disable %s`",
                    p->plugins.failed);
     }

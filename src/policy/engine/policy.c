@@ -418,6 +418,7 @@ void policy_reseed(struct policy *p, const uint64_t seed[2])
 {
     random_init(&p->random, seed);
     p->pregenerated.count = 0;
+    p->jobs.index = 0; /* The next job draws a new sequence number. */
 }
 
 void policy_when_busy(struct policy *p, void (*busy)(void *arg), void *arg)

@@ -16,6 +16,7 @@
 #include "command/answer_facts.h"
 #include "policy/objects/places.h"
 #include "policy/response/response_json.h"
+#include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
 
@@ -242,6 +243,12 @@ int response_put_error(lua_State *L)
     struct span hint = push_text(L, "hint");
     if (hint.len > 0) {
         error_hint(&out->error, "%.*s", (int)hint.len, hint.data);
+    }
+    const char *wrong_call = diagnostics_wrong_call(L, 1);
+    out->is_wrong_call = wrong_call != NULL;
+    if (wrong_call != NULL) {
+        error_prefix(&out->error, "%s", wrong_call);
+        error_hint(&out->error, "this is a bug in the hook, not a problem with the request");
     }
     add_rule_hint(L, &out->error);
     out->code = code;

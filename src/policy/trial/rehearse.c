@@ -7,19 +7,25 @@
  * network, random numbers. So before a difference is blamed on the candidate, a control evaluates
  * the request too. For a policy, it is the active policy. For a plugin, it is the policy and the
  * plugins of the request's time. A difference that the control also shows is counted as
- * `not_rebuilt`, like a request whose state cannot be rebuilt. */
+ * `not_rebuilt`, like a request whose state cannot be rebuilt. The candidate's other writes are
+ * compared with the control's, because recorded ones may have random values. */
 #include "policy/trial/rehearse.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "command/answer_facts.h"
 #include "command/command_secret.h"
+#include "policy/trial/recorded_orders.h"
 #include "policy/trial/recorded_user.h"
+#include "policy/trial/rehearse_lines.h"
 #include "policy/trial/rehearse_plugin.h"
 #include "policy/trial/rehearse_report.h"
+#include "policy/trial/rehearse_selection.h"
+#include "policy/trial/rehearse_writes.h"
 #include "policy/trial/request_log.h"
 #include "policy/trial/state_copy.h"
 
@@ -34,7 +40,11 @@ struct rehearsal {
     struct outcome_reader reader;
     struct span *arguments;
     size_t arguments_count;
-    uint64_t skip; /* Number of requests still to skip for --last. */
+    struct selection selection;
+    struct lines_run lines;
+    struct writes candidate_writes, other_writes;
+    struct buf first_effects; /* Of the control's first evaluation, if it gets a second. */
+    struct writes first_writes;
     struct report report;
     struct line_profile
         *profile; /* The instruction counts per source line, or NULL unless they were requested. */
@@ -61,6 +71,11 @@ static int open_copy(const struct rehearsal *h, struct state_copy *c, struct err
     return state_copy_open(c, &o, e);
 }
 
+static void read_writes(struct rehearsal *h, struct writes *w, struct span effects)
+{
+    h->reader.no_memory |= !writes_read(w, h->copy.store, effects);
+}
+
 /* Evaluates the request with `c` in the open transaction, and undoes the transaction. Returns false
  * if the request had a token, which is never recorded. */
 static bool evaluate(struct rehearsal *h, struct state_copy *c, const struct recorded_request *r,
@@ -70,15 +85,26 @@ static bool evaluate(struct rehearsal *h, struct state_copy *c, const struct rec
     /* The candidate and the control get the same random numbers. */
     const uint64_t seed[2] = { r->index, r->number };
     policy_reseed(c->policy, seed);
+    recorded_orders_preset(c, r->effects, &h->reader.scratch);
     buf_clear(&c->response.facts);
+    const size_t installed = store_tx_effects(c->store).len; /* Those of a candidate plugin. */
+    const bool is_candidate = c == &h->copy;
+    if (is_candidate) {
+        lines_run_begin(&h->lines, c->policy);
+    }
     if (state_copy_parse(c, h->arguments, h->arguments_count)) {
         state_copy_evaluate(c, &user, r->time_ms, r->index);
     }
+    lines_run_end(c->policy);
     store_tx_undo(c->store);
     *out = (struct outcome){ 0 };
-    if (c->response.code == 0) {
-        outcome_add(&h->reader, buf_span(&c->effects), out);
-        h->reader.no_memory |= c->effects.failed;
+    if (c->effects.failed) {
+        h->reader.no_memory = true;
+    } else if (c->response.code == 0) {
+        struct span effects =
+            span_make((const char *)c->effects.data + installed, c->effects.len - installed);
+        outcome_add(&h->reader, effects, out);
+        read_writes(h, is_candidate ? &h->candidate_writes : &h->other_writes, effects);
     } else {
         outcome_set_rejection(out, c->response.code, c->response.error.message,
                               facts_read(buf_span(&c->response.facts)).rule);
@@ -130,14 +156,49 @@ static bool try_control(struct rehearsal *h, const struct recorded_request *r,
     return evaluate(h, c, r, out);
 }
 
+/* Compares the other writes of a request that the candidate grants as it was granted. Returns false
+ * if nothing can be said about them. */
+static bool compare_writes(struct rehearsal *h, const struct recorded_request *r,
+                           const struct outcome *was, struct outcome *now)
+{
+    struct outcome control;
+    if (h->plugin.changes_format) {
+        writes_ignore_plugins(&h->candidate_writes);
+    }
+    read_writes(h, &h->other_writes, r->effects);
+    if (writes_compare(&h->other_writes, &h->candidate_writes, now->message) == DIFFERENCE_NONE) {
+        return true;
+    }
+    if (!try_control(h, r, was, &control) || !outcome_equals(was, &control)) {
+        return false;
+    }
+    if (writes_compare(&h->other_writes, &h->candidate_writes, now->message) == DIFFERENCE_NONE) {
+        return true;
+    }
+    /* No seed repeats a new secret. Whatever differs between two runs of the control is random. */
+    buf_clear(&h->first_effects);
+    buf_put(&h->first_effects, h->control.effects.data, h->control.effects.len);
+    h->reader.no_memory |= h->first_effects.failed;
+    read_writes(h, &h->first_writes, buf_span(&h->first_effects));
+    if (!try_control(h, r, was, &control) || !outcome_equals(was, &control)) {
+        return false;
+    }
+    writes_ignore_unstable(&h->candidate_writes, &h->first_writes, &h->other_writes);
+    now->writes = writes_compare(&h->other_writes, &h->candidate_writes, now->message);
+    return true;
+}
+
 /* Tells whether the outcome `now` is the same as before, or differs because of the candidate. */
 static bool is_explained(struct rehearsal *h, const struct recorded_request *r,
                          const struct outcome *was, struct outcome *now)
 {
     struct outcome control;
     bool is_same = outcome_equals(was, now);
-    if (h->o->is_active || (is_same && !now->is_failure)) {
+    if (h->o->is_active) {
         return is_same;
+    }
+    if (is_same && !now->is_failure) {
+        return now->code != 0 || compare_writes(h, r, was, now);
     }
     if (!try_control(h, r, was, &control)) {
         return false;
@@ -147,12 +208,35 @@ static bool is_explained(struct rehearsal *h, const struct recorded_request *r,
            (control.code == was->code && !outcome_equals(&control, now));
 }
 
+/* A policy also decides without code, through settings such as `hold_ttl` and `charges`. */
+static bool is_affected(const struct rehearsal *h, const struct outcome *was,
+                        const struct outcome *now)
+{
+    return h->lines.has_run || was->seats > 0 || was->hold_ms > 0 || now->is_failure ||
+           !outcome_equals(was, now) || now->writes != DIFFERENCE_NONE;
+}
+
+/* A candidate plugin runs with the policy of each request's time. If that policy has filled the
+ * memory, this reloads it, as the leader did then. What a plugin has filled stays. */
+static bool reload_leaking_policy(struct rehearsal *h)
+{
+    struct policy_record newest;
+    struct error e;
+    bool is_plugin = h->o->installation_count > 0 && h->o->active.len == 0;
+    return is_plugin && policy_exhausted(h->copy.policy) &&
+           store_policy(h->copy.store, 0, &newest) &&
+           policy_load(h->copy.policy, newest.version, newest.bundle, &e) == 0;
+}
+
 /* Evaluates the request with the candidate, and reports how the outcome compares with the
  * recorded one. */
 static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
 {
     struct outcome was = { .code = r->code }, now;
     bool is_replayed = try_candidate(h, r, false, &now);
+    if (is_replayed && now.is_failure && reload_leaking_policy(h)) {
+        is_replayed = try_candidate(h, r, false, &now);
+    }
     /* A migration that ends in its first step delays nobody. */
     if (is_replayed && now.code == ERR_BUSY && h->o->installation_count > 0) {
         is_replayed = try_candidate(h, r, true, &now);
@@ -160,11 +244,13 @@ static void rehearse_one(struct rehearsal *h, const struct recorded_request *r)
     if (r->code == 0) {
         outcome_add(&h->reader, r->effects, &was);
     }
-    if (is_replayed && is_explained(h, r, &was, &now)) {
+    if (!is_replayed || !is_explained(h, r, &was, &now)) {
+        h->report.not_rebuilt++;
+    } else if (is_affected(h, &was, &now)) {
         h->has_sale |= was.seats > 0;
         report_decision(&h->report, r->argv, r->time_ms, r->index, &was, &now);
     } else {
-        h->report.not_rebuilt++;
+        h->report.unaffected++;
     }
 }
 
@@ -173,28 +259,32 @@ static bool has_enough_failures(const struct rehearsal *h)
     return h->o->failures_max > 0 && h->report.new_failures >= h->o->failures_max;
 }
 
+/* Returns the group of the request in h->arguments. */
+static uint64_t group_of(const struct rehearsal *h)
+{
+    return h->o->shares_last ? hash64(h->arguments[0].data, h->arguments[0].len) : 0;
+}
+
 /* Replays one recorded request under the candidate policy. The request is skipped if it is not
  * among the newest N that the option `--last N` selects. It is also skipped if the store could not
  * be rebuilt as it was when the request originally ran. */
 static void rehearse_unless_skipped(struct rehearsal *h, const struct recorded_request *r)
 {
-    if (h->skip > 0) {
-        h->skip--;
-    } else if (r->rebuilt) {
+    if (!selection_takes(&h->selection, group_of(h))) {
+        return;
+    }
+    if (r->rebuilt) {
         rehearse_one(h, r);
     } else {
         h->report.not_rebuilt++;
     }
 }
 
-/* Replays the recorded write requests that were made at or after the time h->o->since_ms. If
- * `count` is not NULL, this function replays nothing, and adds the number of such requests to
- * *count instead. */
-static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *count,
-                          struct error *e)
+/* Replays the recorded write requests that were made at or after the time h->o->since_ms. With
+ * `counts`, it only counts them for h->selection. */
+static int visit_requests(struct rehearsal *h, struct span entries, bool counts, struct error *e)
 {
-    /* If `count` is set, the requests are only counted, so no store is needed. */
-    const struct request_log_options o = { .store = count == NULL ? h->copy.store : NULL,
+    const struct request_log_options o = { .store = counts ? NULL : h->copy.store,
                                            .entries = entries,
                                            .rejections = h->o->refusals };
     struct request_log *log = request_log_open(&o);
@@ -214,8 +304,8 @@ static int visit_requests(struct rehearsal *h, struct span entries, uint64_t *co
         if (r.time_ms < h->o->since_ms || has_enough_failures(h) || !is_covered(h, &r)) {
             continue;
         }
-        if (count != NULL) {
-            ++*count;
+        if (counts) {
+            selection_count(&h->selection, group_of(h));
         } else {
             rehearse_unless_skipped(h, &r);
         }
@@ -281,7 +371,7 @@ static void try_sample(struct rehearsal *h, struct buf *json)
     const struct span *words = h->o->sample;
     char order[ID_BYTES_MAX + 1] = "";
     struct error failure = { 0 };
-    bool is_guest = false, is_sold = false, has_failed = false;
+    bool is_guest = false, is_sold = false, is_unconfirmed = false, has_failed = false;
     struct span command = SPAN_EMPTY;
     state_copy_load_plugins(&h->copy);
     for (size_t first = 0, end = 0; first < h->o->sample_count && !has_failed; first = ++end) {
@@ -297,6 +387,7 @@ static void try_sample(struct rehearsal *h, struct buf *json)
             is_sold |= access <= ACCESS_CLIENT && o != NULL && o->status == ORDER_BOOKED;
             continue;
         }
+        is_unconfirmed |= access == ACCESS_CLIENT && span_is(words[first + 1], "confirm");
         has_failed = policy_response_is_failure(response);
         if (has_failed || (failure.code == 0 && access == ACCESS_ADMIN && !h->has_sale)) {
             failure = response->error;
@@ -305,7 +396,7 @@ static void try_sample(struct rehearsal *h, struct buf *json)
             command = words[first + 1];
         }
     }
-    json_field_bool(json, "sample_sold", is_sold);
+    json_field_bool(json, "sample_sold", is_sold && !is_unconfirmed);
     json_put_key(json, "sample");
     buf_put_u8(json, '{');
     if (failure.code != 0) {
@@ -328,9 +419,15 @@ static int add_members(struct rehearsal *h, struct buf *json, struct error *e)
     if (h->profile != NULL) {
         line_profile_put(h->profile, json);
     }
+    if (h->o->lists_lines) {
+        lines_run_put(&h->lines, json);
+    }
     int rc = h->o->installation_count > 0 ? plugin_candidate_migrate(&h->plugin, json, e) : 0;
     if (rc == 0 && h->o->sample_count > 0) {
         try_sample(h, json);
+    }
+    if (policy_warning(h->copy.policy)[0] != 0) {
+        json_field_string(json, "warning", span_of(policy_warning(h->copy.policy)));
     }
     buf_put_u8(json, '}');
     return rc;
@@ -343,11 +440,11 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
         .o = o, .copy = { .store = s }, .control = { .store = s }, .reader = { .s = s }
     };
     rehearsal.plugin = (struct plugin_candidate){ .o = o, .copy = &rehearsal.copy };
+    rehearsal.lines.lists = o->lists_lines;
     int rc = open_candidate(&rehearsal, e);
     if (rc == 0 && o->last > 0) {
-        uint64_t request_count = 0;
-        rc = visit_requests(&rehearsal, entries, &request_count, e);
-        rehearsal.skip = request_count > o->last ? request_count - o->last : 0;
+        rc = visit_requests(&rehearsal, entries, /*counts=*/true, e);
+        selection_limit(&rehearsal.selection, o->last);
     }
     if (rc == 0 && o->profile) {
         rehearsal.profile = line_profile_start(rehearsal.copy.policy);
@@ -356,7 +453,7 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
         }
     }
     if (rc == 0) {
-        rc = visit_requests(&rehearsal, entries, NULL, e);
+        rc = visit_requests(&rehearsal, entries, /*counts=*/false, e);
     }
     if (rc == 0) {
         report_put(&rehearsal.report, json);
@@ -368,6 +465,11 @@ int rehearse(struct store *s, struct span entries, const struct rehearse_options
     buf_free(&rehearsal.plugin.record);
     outcome_reader_free(&rehearsal.reader);
     report_free(&rehearsal.report);
+    lines_run_free(&rehearsal.lines);
+    writes_free(&rehearsal.candidate_writes);
+    writes_free(&rehearsal.other_writes);
+    writes_free(&rehearsal.first_writes);
+    buf_free(&rehearsal.first_effects);
     mem_free(rehearsal.arguments);
     rehearsal.copy.store = rehearsal.control.store = NULL;
     state_copy_close(&rehearsal.control);

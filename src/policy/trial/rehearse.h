@@ -8,7 +8,7 @@
 
 #include "policy/policy.h"
 
-#define REHEARSE_EXAMPLES 20 /* Maximum number of changed decisions listed individually. */
+#define REHEARSE_EXAMPLES 20 /* Changed decisions that are listed, besides those of new kinds. */
 #define REHEARSE_RULES    64 /* Maximum number of rules counted separately. */
 
 /* A user's permissions, as they are configured now. A replay needs them because the log stores only
@@ -36,7 +36,7 @@ struct rehearse_options {
      * stands for the previous command's order, without which the command is skipped. The report's
      * member `sample` has the first internal error. Failing that, it has the first rejection of the
      * admin, unless a replayed request took seats. `sample_sold` says whether a guest or a client
-     * got a booking. */
+     * got a booking, and no client's confirmation was rejected. */
     const struct span *sample;
     size_t sample_count;
     uint64_t now_ms;
@@ -44,6 +44,8 @@ struct rehearse_options {
      * endless loop. The report then has the member `stopped`. */
     uint64_t failures_max;
     uint64_t last;     /* Replay only this many of the newest requests, or all if 0. */
+    bool shares_last;  /* Each command gets an equal share of `last`. */
+    bool lists_lines;  /* Add the member `lines_run` to the report. */
     uint64_t since_ms; /* Replay only requests from this time on. */
     bool profile;      /* Add the member `lines` to the report (see line_profile_put()). */
     const struct rehearse_user *users;

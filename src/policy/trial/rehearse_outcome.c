@@ -124,6 +124,7 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
         switch (f.kind) {
         case EFFECT_TAKE:
         case EFFECT_RESEAT:
+            out->order = out->order != 0 ? out->order : hash64(f.id.data, f.id.len);
             hash_places(out, &f);
             update_order_totals(o, &f, out);
             out->hold_ms = f.until_ms > out->hold_ms ? f.until_ms : out->hold_ms;
@@ -133,7 +134,11 @@ void outcome_add(struct outcome_reader *o, struct span effects, struct outcome *
                 update_totals(o, f.id, totals_of(o, f.id)->seats, f.price, out);
             }
             break;
-        case EFFECT_CONFIRM: count_whole_order(totals_of(o, f.id), out); break;
+        case EFFECT_CONFIRM:
+            out->order = out->order != 0 ? out->order : hash64(f.id.data, f.id.len);
+            out->confirms = true;
+            count_whole_order(totals_of(o, f.id), out);
+            break;
         case EFFECT_EXTEND: out->hold_ms = f.until_ms; break;
         case EFFECT_FINISH:
         case EFFECT_SPLIT:

@@ -139,6 +139,7 @@ bool plugin_candidate_enter(struct plugin_candidate *p, bool migrates)
     if (p->record.len == 0 || !put_records(p) || !migrate(p, "--restart")) {
         return false;
     }
+    p->changes_format = p->copy->response.wrote;
     if (migrates) {
         (void)migrate(p, NULL); /* plugin_candidate_migrate() reports a faulty migration. */
     }

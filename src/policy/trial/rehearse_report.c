@@ -8,6 +8,12 @@
 #include "base/json.h"
 #include "command/command_secret.h"
 
+static const char *const difference_names[DIFFERENCES] = {
+#define X(constant, name) [constant] = (name),
+    DIFFERENCE_MAP(X)
+#undef X
+};
+
 static void add_decision(struct tally *t, int64_t seats, int64_t money)
 {
     t->count++;
@@ -74,6 +80,26 @@ static void put_verdict(struct buf *out, const char *key, const struct outcome *
     json_field_string(out, key, span_of(o->code == 0 ? "granted" : error_wire(o->code)));
 }
 
+static enum difference difference_of(const struct outcome *was, const struct outcome *now)
+{
+    if (was->code != now->code) {
+        if (was->code == 0) {
+            return DIFFERENCE_REFUSED;
+        }
+        return now->code == 0 ? DIFFERENCE_GRANTED : DIFFERENCE_REFUSAL;
+    }
+    if (was->code != 0) {
+        return DIFFERENCE_NONE;
+    }
+    if (was->places_hash != now->places_hash) {
+        return DIFFERENCE_SEATS;
+    }
+    if (was->money != now->money) {
+        return DIFFERENCE_PRICE;
+    }
+    return was->hold_ms != now->hold_ms ? DIFFERENCE_HOLD : now->writes;
+}
+
 /* Appends the JSON object that describes a request whose outcome changed. */
 static void put_example(const struct report *r, struct buf *b, struct span argv, uint64_t index,
                         const struct outcome *was, const struct outcome *now)
@@ -84,6 +110,9 @@ static void put_example(const struct report *r, struct buf *b, struct span argv,
     char message[sizeof now->message];
     memcpy(message, now->message, sizeof message);
     put_command(r->registry, argv, message, b);
+    if (difference_of(was, now) != DIFFERENCE_NONE) {
+        json_field_string(b, "kind", span_of(difference_names[difference_of(was, now)]));
+    }
     put_verdict(b, "was", was);
     put_verdict(b, "now", now);
     if (now->rule[0] != 0) {
@@ -91,6 +120,8 @@ static void put_example(const struct report *r, struct buf *b, struct span argv,
     }
     if (now->code != 0) {
         json_field_string(b, "message", span_of(message));
+    } else if (now->writes != DIFFERENCE_NONE) {
+        json_field_string(b, "change", span_of(message));
     }
     /* "money" is the change in revenue under the new policy. If the new policy rejects the request,
      * report the original number of seats, and count the whole original price as a loss. */
@@ -100,45 +131,35 @@ static void put_example(const struct report *r, struct buf *b, struct span argv,
     buf_put_u8(b, '}');
 }
 
-/* Compares a request's recorded outcome `was` with its rehearsed outcome `now`, and adds any
- * difference to the report's totals. Returns whether they differ. */
-static bool compare_decisions(struct report *r, const struct outcome *was,
-                              const struct outcome *now)
+/* A hold and its confirmation are one purchase, which fails if either is rejected. */
+static void count_purchase(struct report *r, const struct outcome *was, const struct outcome *now)
 {
-    if (now->is_failure) {
-        r->failed++;
+    if (was->code != 0 || was->seats <= 0) {
+        return;
     }
-    if (was->code == 0 && was->seats > 0) {
+    const bool is_hold_refused = number_map_get(&r->refused_holds, was->order) != 0;
+    if (was->hold_ms == 0 || was->confirms) {
         r->sales++;
-        r->sales_refused += now->code != 0 ? 1 : 0;
+        r->sales_refused += now->code != 0 || is_hold_refused;
+        return;
     }
-    if (was->code == 0 && now->code != 0) {
-        add_decision(&r->refused_now, was->seats, was->money);
+    r->holds++;
+    r->holds_refused += now->code != 0;
+    if (now->code != 0 && !is_hold_refused) {
+        r->examples.failed |= !number_map_add(&r->refused_holds, was->order, 1);
+    }
+}
+
+static void count_difference(struct report *r, enum difference kind, const struct outcome *was,
+                             const struct outcome *now)
+{
+    if (kind == DIFFERENCE_REFUSED) {
+        add_decision(&r->differences[kind], was->seats, was->money);
         count_rule(r, now, was);
-        return true;
-    }
-    if (was->code != 0 && now->code == 0) {
-        add_decision(&r->granted_now, now->seats, now->money);
-        return true;
-    }
-    if (was->code != now->code) { /* Rejected both times, but with different error codes. */
-        r->other_code++;
-        return true;
-    }
-    if (was->code != 0) { /* The original request and its replay failed with the same error. */
-        return false;
-    }
-    if (was->places_hash != now->places_hash) {
-        add_decision(&r->other_seats, now->seats, now->money - was->money);
-    } else if (was->money != now->money) {
-        add_decision(&r->other_price, now->seats, now->money - was->money);
-        r->price_before += was->money;
-    } else if (was->hold_ms != now->hold_ms) {
-        add_decision(&r->other_hold, now->seats, 0);
     } else {
-        return false;
+        add_decision(&r->differences[kind], now->seats, now->money - was->money);
     }
-    return true;
+    r->price_before += kind == DIFFERENCE_PRICE ? was->money : 0;
 }
 
 void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint64_t index,
@@ -153,10 +174,17 @@ void report_decision(struct report *r, struct span argv, uint64_t time_ms, uint6
     if (now->is_new_failure && r->new_failures++ == 0) {
         put_example(r, &r->first_failure, argv, index, was, now);
     }
-    if (!compare_decisions(r, was, now)) {
+    r->failed += now->is_failure;
+    count_purchase(r, was, now);
+    const enum difference kind = difference_of(was, now);
+    if (kind == DIFFERENCE_NONE) {
         r->same++;
-    } else if (r->examples_count < REHEARSE_EXAMPLES) {
-        r->examples_count++;
+        return;
+    }
+    count_difference(r, kind, was, now);
+    const bool is_first = r->differences[kind].count == 1;
+    if (is_first || r->examples_count < REHEARSE_EXAMPLES - 1) {
+        r->examples_count += !is_first;
         put_example(r, &r->examples, argv, index, was, now);
     }
 }
@@ -183,15 +211,19 @@ void report_put(struct report *r, struct buf *b)
     buf_put_u8(b, '{');
     json_field_int(b, "requests", (int64_t)r->requests);
     json_field_int(b, "same", (int64_t)r->same);
-    put_tally(b, "refused_now", &r->refused_now);
-    put_tally(b, "granted_now", &r->granted_now);
-    put_tally(b, "other_seats", &r->other_seats);
-    put_tally(b, "other_price", &r->other_price);
-    put_tally(b, "other_hold", &r->other_hold);
+    for (int kind = DIFFERENCE_NONE + 1; kind < DIFFERENCES; kind++) {
+        if (kind == DIFFERENCE_REFUSAL) {
+            json_field_int(b, difference_names[kind], (int64_t)r->differences[kind].count);
+        } else {
+            put_tally(b, difference_names[kind], &r->differences[kind]);
+        }
+    }
     json_field_int(b, "price_before", r->price_before);
     json_field_int(b, "sales", (int64_t)r->sales);
     json_field_int(b, "sales_refused", (int64_t)r->sales_refused);
-    json_field_int(b, "other_refusal", (int64_t)r->other_code);
+    json_field_int(b, "holds", (int64_t)r->holds);
+    json_field_int(b, "holds_refused", (int64_t)r->holds_refused);
+    json_field_int(b, "unaffected", (int64_t)r->unaffected);
     json_field_int(b, "policy_failed", (int64_t)r->failed);
     json_field_int(b, "new_failures", (int64_t)r->new_failures);
     if (r->new_failures > 0) {
@@ -225,6 +257,7 @@ void report_put(struct report *r, struct buf *b)
 
 void report_free(struct report *r)
 {
+    number_map_clear(&r->refused_holds);
     buf_free(&r->examples);
     buf_free(&r->first_failure);
 }

@@ -6,12 +6,35 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "policy/past/number_map.h"
 #include "policy/trial/rehearse.h"
 #include "store/store.h"
 
 /* ---- Outcomes (rehearse_outcome.c) ----------------------------------------------------------- */
 
 #define RULE_BYTES 64
+
+/* The ways in which a request can be decided differently, with their names in the report. A request
+ * counts as the first that applies. */
+#define DIFFERENCE_MAP(X)                                                                          \
+    X(DIFFERENCE_REFUSED, "refused_now")                                                           \
+    X(DIFFERENCE_GRANTED, "granted_now")                                                           \
+    X(DIFFERENCE_REFUSAL, "other_refusal")                                                         \
+    X(DIFFERENCE_SEATS, "other_seats")                                                             \
+    X(DIFFERENCE_PRICE, "other_price")                                                             \
+    X(DIFFERENCE_HOLD, "other_hold")                                                               \
+    X(DIFFERENCE_LEDGER, "other_ledger")                                                           \
+    X(DIFFERENCE_DATA, "other_data")                                                               \
+    X(DIFFERENCE_JOBS, "other_jobs")                                                               \
+    X(DIFFERENCE_MESSAGES, "other_messages")
+
+enum difference {
+    DIFFERENCE_NONE,
+#define X(constant, name) constant,
+    DIFFERENCE_MAP(X)
+#undef X
+        DIFFERENCES
+};
 
 struct outcome {
     int code;
@@ -20,8 +43,11 @@ struct outcome {
     uint64_t places_hash; /* A hash of the request's seats and standing tickets. */
     int64_t seats, money; /* The seats and money that the request adds to its orders. */
     uint64_t hold_ms;     /* The hold's expiry time, or 0 if it is not a hold. */
+    uint64_t order;       /* A hash of the ID of the order that it takes or confirms. */
+    bool confirms;
+    enum difference writes; /* How its other writes differ (rehearse_writes.h). */
     char rule[RULE_BYTES];
-    char message[ERROR_MESSAGE_BYTES];
+    char message[ERROR_MESSAGE_BYTES]; /* Of the rejection, or about the difference in `writes`. */
 };
 
 /* The running totals of one order while a transaction's effects are read. */
@@ -78,14 +104,17 @@ struct report {
     uint64_t failed;
     uint64_t new_failures;    /* Those for which the code that runs now raises none. */
     struct buf first_failure; /* The first of these, as an example. */
-    struct tally refused_now, granted_now, other_seats, other_price, other_hold;
-    uint64_t other_code;
-    uint64_t sales, sales_refused; /* The requests that added seats, and those now rejected. */
-    int64_t price_before;          /* The original money of the requests in other_price. */
+    uint64_t unaffected;      /* The requests that ran no policy. rehearse.c increments it too. */
+    struct tally differences[DIFFERENCES];
+    /* The purchases, and those of which the hold or the booking is now rejected. */
+    uint64_t sales, sales_refused;
+    uint64_t holds, holds_refused;
+    struct number_map refused_holds; /* By `order` of their outcomes. */
+    int64_t price_before;            /* The original money of the requests in other_price. */
     struct rule_tally rules[REHEARSE_RULES];
     size_t rules_count;
     struct buf examples;
-    size_t examples_count;
+    size_t examples_count; /* Without the first of each kind, for which there is always room. */
 };
 void report_free(struct report *r);
 

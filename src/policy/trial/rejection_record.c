@@ -21,6 +21,7 @@ void rejection_record_put(struct buf *out, const struct rejection_record *r)
     buf_put_u8(out, (uint8_t)r->code);
     buf_put_span(out, r->user);
     buf_put_span(out, r->argv);
+    buf_put_span(out, r->rule);
     if (!out->failed) {
         size_t body_len = out->len - at - HEAD_BYTES;
         uint64_t checksum = hash64(out->data + at + HEAD_BYTES, body_len);
@@ -53,5 +54,6 @@ bool rejection_record_next(struct reader *r, struct rejection_record *out)
     out->code = reader_u8(&b);
     out->user = reader_bytes(&b);
     out->argv = reader_bytes(&b);
+    out->rule = reader_left(&b) > 0 ? reader_bytes(&b) : SPAN_EMPTY;
     return !b.failed && out->code > 0 && out->code < ERR_COUNT_;
 }

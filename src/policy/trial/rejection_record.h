@@ -1,6 +1,6 @@
 /* The format in which the leader records rejected requests, so that they can be replayed to test a
- * new policy. A rejected request that has a request ID is not recorded this way, because it is
- * already in the log.
+ * new policy. A rejected request that has a request ID is already in the log. Its record has an
+ * empty `argv`, which every version skips, and only adds the rule.
  *
  * A record has these fields:
  *   u32      length of the rest of the record
@@ -11,6 +11,7 @@
  *   u64      digest
  *   u8       error code
  *   bytes    user and argv, each with a length prefix (as in entry_tx)
+ *   bytes    the rule that rejected it, which versions before 0.9.0 neither write nor read
  *
  * The request saw the state before transaction `position` of log entry `index`. The digest verifies
  * that a rebuilt state is the same. */
@@ -23,7 +24,7 @@ struct rejection_record {
     uint64_t index, time_ms, digest;
     uint32_t position;
     int code;
-    struct span user, argv;
+    struct span user, argv, rule;
 };
 
 /* Appends the record of a rejected request, preceded by its length and checksum. */

@@ -11,6 +11,7 @@
 #include "policy/engine/line_trace.h"
 #include "policy/plugins/plugin_store.h"
 #include "policy/trial/house.h"
+#include "policy/trial/recorded_orders.h"
 #include "policy/trial/rehearse_report.h"
 #include "policy/trial/request_log.h"
 #include "policy/trial/state_copy.h"
@@ -195,21 +196,6 @@ static int new_state(lua_State *L)
 
 /* ---- Requests ---- */
 
-/* Reads encoded state changes from `in` until one creates an order, and sets *id to that order's
- * ID. Returns false if none does. */
-static bool next_created_order(struct request_replay *r, struct reader *in, struct span *id)
-{
-    struct effect f;
-    struct error ignored;
-    while (reader_left(in) > 0 && effect_decode(in, &f, &r->reader.scratch, &ignored) == 0) {
-        if (f.kind == EFFECT_TAKE || f.kind == EFFECT_SPLIT) {
-            *id = f.kind == EFFECT_TAKE ? f.id : f.id2; /* A split's new order is f.id2. */
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Pushes the current request as a table (`RecordedRequest` in native.lua). */
 static void push_request(lua_State *L, struct request_replay *r)
 {
@@ -227,6 +213,12 @@ static void push_request(lua_State *L, struct request_replay *r)
     fields_set_integer(L, "time", (lua_Integer)request->time_ms);
     fields_set_span(L, "user", request->user);
     fields_set_string(L, "code", request->code != 0 ? error_wire(request->code) : NULL);
+    if (request->request.len > 0) {
+        fields_set_span(L, "request_id", request->request);
+    }
+    if (request->rule.len > 0) {
+        fields_set_span(L, "rule", request->rule);
+    }
     fields_set_bool(L, "rebuilt", request->rebuilt);
     lua_createtable(L, (int)r->argc, 0);
     for (size_t i = 0; i < r->argc; i++) {
@@ -236,7 +228,7 @@ static void push_request(lua_State *L, struct request_replay *r)
     lua_setfield(L, -2, "words");
     lua_newtable(L);
     reader_init(&effects, request->effects.data, request->effects.len);
-    for (lua_Integer n = 1; next_created_order(r, &effects, &id); n++) {
+    for (lua_Integer n = 1; recorded_order_next(&effects, &r->reader.scratch, &id); n++) {
         house_push_span(L, id);
         lua_rawseti(L, -2, n);
     }
@@ -261,26 +253,6 @@ static int replay_next(lua_State *L)
     return e.code != 0 ? luaL_error(L, "%s", e.message) : 0;
 }
 
-/* Makes the VM reuse the IDs of the orders that the current request originally created. The VM
- * takes IDs from the end of its array, so the array is filled in reverse order of creation. */
-static void preset_order_ids(struct request_replay *r)
-{
-    struct pregenerated_ids *preset = &r->copy.policy->pregenerated;
-    struct reader effects;
-    struct span id;
-    reader_init(&effects, r->request.effects.data, r->request.effects.len);
-    preset->count = 0;
-    while (preset->count < POLICY_LOOK_AHEAD && next_created_order(r, &effects, &id)) {
-        /* Skip an ID that does not have the length of a generated ID, or that is already in use.
-         * Insert any other ID at the front of the array. */
-        if (id.len == ORDER_ID_BYTES && store_order(r->copy.store, id) == NULL) {
-            memmove(preset->ids[1], preset->ids[0], preset->count * ORDER_ID_BYTES);
-            preset->count++;
-            memcpy(preset->ids[0], id.data, ORDER_ID_BYTES);
-        }
-    }
-}
-
 /* Evaluates the current request and undoes its state changes. Returns whether the error code,
  * seats, price and expiry time are the same as in the recorded outcome. */
 static bool evaluate_request(struct request_replay *r, const struct policy_user *user)
@@ -288,7 +260,7 @@ static bool evaluate_request(struct request_replay *r, const struct policy_user 
     struct state_copy *c = &r->copy;
     struct outcome recorded = { 0 }, replayed = { 0 };
     if (state_copy_parse(c, r->argv, r->argc)) {
-        preset_order_ids(r);
+        recorded_orders_preset(c, r->request.effects, &r->reader.scratch);
         state_copy_try(c, user, r->request.time_ms, r->request.index);
         outcome_add(&r->reader, buf_span(&c->effects), &replayed);
     }
@@ -393,6 +365,25 @@ static int find_masks(lua_State *L)
     return 1;
 }
 
+/* Implements rule_names(vm); see native.lua. */
+static int rule_names(lua_State *L)
+{
+    const struct policy *p = house_check_policy(L, 1);
+    lua_State *vm = p->sb.L;
+    const int top = lua_gettop(vm);
+    lua_newtable(L);
+    for (size_t set = 0; set < p->active.sets_count; set++, lua_settop(vm, top)) {
+        lua_rawgeti(vm, LUA_REGISTRYINDEX, p->active.sets[set].ref);
+        const bool has_rules = lua_getfield(vm, -1, "rules") == LUA_TTABLE;
+        for (int i = 1; has_rules && lua_rawgeti(vm, -1, i) == LUA_TTABLE; i++, lua_pop(vm, 2)) {
+            if (lua_getfield(vm, -1, "name") == LUA_TSTRING) {
+                fields_set_bool(L, lua_tostring(vm, -1), true);
+            }
+        }
+    }
+    return 1;
+}
+
 /* ---- Traces ---- */
 
 /* Implements trace(owner, builtins [, stop, query]), which starts tracing the next request.
@@ -452,13 +443,11 @@ void replay_lib_open(lua_State *L)
                                               { "__close", free_trace },
                                               { "__gc", free_trace },
                                               { NULL, NULL } };
-    static const luaL_Reg functions[] = { { "replay", new_replay },
-                                          { "state", new_state },
-                                          { "trace", new_trace },
-                                          { "files", bundle_files },
-                                          { "masks", find_masks },
-                                          { "snapshot_loader", new_loader },
-                                          { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "replay", new_replay },          { "state", new_state },  { "trace", new_trace },
+        { "files", bundle_files },         { "masks", find_masks }, { "rule_names", rule_names },
+        { "snapshot_loader", new_loader }, { NULL, NULL }
+    };
     static const luaL_Reg loader_methods[] = { { "feed", feed_loader },
                                                { "reset", free_loader },
                                                { "__close", free_loader },

@@ -32,6 +32,7 @@ struct request_log {
     uint64_t rejection_index;
     /* How many of the rejections returned so far have the log index `rejection_index`. */
     uint32_t rejections_at_index;
+    const struct rejection_record *logged_rejection; /* The latest record without arguments. */
     struct buf scratch;
 };
 
@@ -121,6 +122,7 @@ static void yield_rejection(struct request_log *log, const struct rejection_reco
         .code = r->code,
         .user = r->user,
         .argv = r->argv,
+        .rule = r->rule,
         /* Whether the store now has the state that the request originally saw. */
         .rebuilt = s != NULL && log->group != NO_GROUP && store_digest(s) == r->digest,
     };
@@ -177,12 +179,22 @@ static int end_entry(struct request_log *log, struct error *e)
     return read_entry(log, e);
 }
 
+/* The record may be about a transaction of another leader that never committed. */
+static struct span rule_of(const struct request_log *log, const struct entry_tx *tx)
+{
+    const struct rejection_record *r = log->logged_rejection;
+    bool matches = r != NULL && r->index == log->index && r->position == log->position &&
+                   r->time_ms == log->head.time_ms && r->code == tx->code;
+    return matches ? r->rule : SPAN_EMPTY;
+}
+
 /* Reads the next transaction of the current log entry into `out`. */
 static int yield_transaction(struct request_log *log, struct recorded_request *out, struct error *e)
 {
     struct entry_tx tx;
     int rc = entry_next(&log->transactions, &tx, e);
     if (rc == 0) {
+        const struct span rule = rule_of(log, &tx);
         log->effects = tx.effects;
         /* `logged` means that the request comes from the Raft log. `rebuilt` means that a store
          * holds the state in which the request originally ran. */
@@ -194,6 +206,8 @@ static int yield_transaction(struct request_log *log, struct recorded_request *o
                                           .user = tx.user,
                                           .argv = tx.args,
                                           .effects = tx.effects,
+                                          .request = tx.request,
+                                          .rule = rule,
                                           .rebuilt = log->o.store != NULL };
     }
     return rc;
@@ -260,6 +274,11 @@ bool request_log_next(struct request_log *log, struct recorded_request *out, str
     int rc = log->index == 0 ? read_entry(log, e) : apply_effects(log, e);
     while (rc == 0) {
         const struct rejection_record *r = due_rejection(log);
+        if (r != NULL && r->argv.len == 0) {
+            log->logged_rejection = r;
+            log->next_rejection++;
+            continue;
+        }
         if (r != NULL) {
             yield_rejection(log, r, out);
             return true;

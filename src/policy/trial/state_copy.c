@@ -211,7 +211,7 @@ void state_copy_pass_time(struct state_copy *c, uint64_t now_ms)
 
 static void clear_response(struct state_copy *c)
 {
-    c->response.is_overflow = false;
+    c->response.is_overflow = c->response.is_wrong_call = false;
     error_clear(&c->response.error);
     buf_clear(&c->response.fields);
     buf_clear(&c->changes);

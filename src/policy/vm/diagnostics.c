@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/text.h"
+#include "command/answer_facts.h"
 #include "policy/vm/atomic.h"
 #include "sandbox/blame.h"
 
@@ -60,6 +62,17 @@ void diagnostics_end(struct policy *p)
     d->in_response = d->is_sample = p->sb.counts_exactly = false;
 }
 
+void policy_count_rejection(struct policy *p, const struct policy_response *response)
+{
+    struct rule_cost cost = { 0 };
+    struct span rule = facts_read(buf_span(&response->facts)).rule;
+    if (rule.len > 0 && !policy_response_is_failure(response)) {
+        rule = text_beginning(rule, sizeof cost.name - 1);
+        memcpy(cost.name, rule.data, rule.len);
+        total_of(&p->diagnostics, &cost)->rejections++;
+    }
+}
+
 void diagnostics_free(struct policy *p)
 {
     buf_free(&p->diagnostics.printed);
@@ -84,11 +97,117 @@ void diagnostics_print(struct policy *p, struct span line)
     buf_put_u8(&d->printed, '\n');
 }
 
+int diagnostics_warn(lua_State *L)
+{
+    struct diagnostics *d = &vm_of(L)->diagnostics;
+    struct span text = text_beginning(span_of(luaL_checkstring(L, 1)), sizeof d->warning - 1);
+    if (!span_is(text, d->warning)) {
+        memcpy(d->warning, text.data, text.len);
+        d->warning[text.len] = 0;
+        diagnostics_print(vm_of(L), span_of(lua_pushfstring(L, "warning: %s", d->warning)));
+    }
+    return 0;
+}
+
+const char *policy_warning(const struct policy *p) { return p->diagnostics.warning; }
+
+/* ---- Wrong calls of `tx` in hooks ----
+ *
+ * A command passes its sender's arguments to `tx`, so a rejection is the sender's fault. A hook
+ * chooses its arguments itself. */
+
+static int stack_depth(lua_State *L)
+{
+    lua_Debug frame;
+    int depth = 0;
+    while (depth < SANDBOX_CALLS_MAX && lua_getstack(L, depth, &frame)) {
+        depth++;
+    }
+    return depth;
+}
+
+/* Returns whether the rejection on top of the stack says that a call makes no sense. Other codes,
+ * such as TAKEN and LIMIT, and the rejections by rules are ordinary results. [-0, +0] */
+static bool blames_arguments(lua_State *L)
+{
+    size_t len = 0;
+    lua_pushliteral(L, "rule");
+    const bool has_rule = lua_rawget(L, -2) != LUA_TNIL;
+    lua_pushliteral(L, "code");
+    const char *name = lua_rawget(L, -3) == LUA_TSTRING ? lua_tolstring(L, -1, &len) : "";
+    const int code = error_from_wire(name, len);
+    lua_pop(L, 2);
+    return !has_rule && (code == ERR_BADARG || code == ERR_CONFLICT || code == ERR_NOTFOUND ||
+                         code == ERR_TOOBIG);
+}
+
+/* [-0, +0] */
+static bool is_method_of_tx(lua_State *L, int level)
+{
+    lua_Debug frame;
+    if (!lua_getstack(L, level, &frame) || !lua_getinfo(L, "n", &frame) ||
+        strcmp(frame.namewhat, "method") != 0 || lua_getlocal(L, &frame, 1) == NULL) {
+        return false;
+    }
+    const int top = lua_gettop(L);
+    const bool is_tx =
+        luaL_getmetafield(L, -1, "__name") == LUA_TSTRING && strcmp(lua_tostring(L, -1), "tx") == 0;
+    lua_settop(L, top - 1);
+    return is_tx;
+}
+
+static bool is_latest_rejection(lua_State *L, int index)
+{
+    index = lua_absindex(L, index);
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &vm_of(L)->diagnostics.wrong_call);
+    const bool is_latest = lua_rawequal(L, -1, index);
+    lua_pop(L, 1);
+    return is_latest;
+}
+
+/* Notes the cause of the rejection on top of the stack, unless it is only raised again. */
+static void note_rejection(lua_State *L)
+{
+    struct diagnostics *d = &vm_of(L)->diagnostics;
+    lua_Debug frame;
+    if (is_latest_rejection(L, -1)) {
+        return;
+    }
+    d->wrong_call.where[0] = 0;
+    d->wrong_call.is_in_hook = false;
+    lua_pushvalue(L, -1);
+    lua_rawsetp(L, LUA_REGISTRYINDEX, &d->wrong_call);
+    if (vm_of(L)->rule_state.hook_depth == 0 || vm_of(L)->wrote_too_much || !blames_arguments(L)) {
+        return;
+    }
+    for (int level = 1; level < SANDBOX_CALLS_MAX && lua_getstack(L, level, &frame); level++) {
+        (void)lua_getinfo(L, "Sl", &frame);
+        if (frame.currentline > 0 && !blame_is_builtin(frame.short_src)) {
+            if (is_method_of_tx(L, level - 1)) {
+                sandbox_where(L, d->wrong_call.where);
+                d->wrong_call.calls = stack_depth(L) - level;
+            }
+            return;
+        }
+    }
+}
+
+const char *diagnostics_wrong_call(lua_State *L, int index)
+{
+    const struct diagnostics *d = &vm_of(L)->diagnostics;
+    return d->wrong_call.is_in_hook && is_latest_rejection(L, index) ? d->wrong_call.where : NULL;
+}
+
+/* ---- Errors ---- */
+
 int diagnostics_on_error(lua_State *L)
 {
     struct diagnostics *d = &vm_of(L)->diagnostics;
     if (!vm_of(L)->sb.over) {
         blame_author(L, L);
+    }
+    if (vm_of(L)->call != NULL && !vm_of(L)->sb.over && lua_istable(L, -1)) {
+        note_rejection(L);
     }
     lua_Debug author;
     if (vm_of(L)->call == NULL && lua_istable(L, -1) && blame_frame(L, &author) &&
@@ -129,6 +248,11 @@ int diagnostics_pcall(lua_State *L, int args, int results)
     lua_insert(L, handler);
     int status = atomic_pcall(L, args, results, handler);
     lua_remove(L, handler);
+    struct diagnostics *d = &vm_of(L)->diagnostics;
+    if (status != LUA_OK && vm_of(L)->rule_state.hook_depth > 0 && d->wrong_call.where[0] != 0) {
+        /* If the author's function is still running, only a built-in hook has failed. */
+        d->wrong_call.is_in_hook |= d->wrong_call.calls > stack_depth(L);
+    }
     return status;
 }
 
@@ -254,5 +378,12 @@ void policy_metrics(const struct policy *p, struct buf *out)
         buf_printf(out, "usher_rule_instructions_total{rule=\"%s\"} %llu\n",
                    label_of(&d->totals[i], label),
                    (unsigned long long)d->totals[i].cost.instructions);
+    }
+    buf_put_str(out, "# HELP usher_rule_rejections_total Requests that a rule has rejected while "
+                     "this node was the leader, without dry runs.\n"
+                     "# TYPE usher_rule_rejections_total counter\n");
+    for (size_t i = 0; i < d->totals_count; i++) {
+        buf_printf(out, "usher_rule_rejections_total{rule=\"%s\"} %llu\n",
+                   label_of(&d->totals[i], label), (unsigned long long)d->totals[i].rejections);
     }
 }

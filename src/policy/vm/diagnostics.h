@@ -24,6 +24,14 @@ static inline bool diagnostics_wanted(const struct policy *p)
  * buffer `printed`, which is limited to about PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line);
 
+/* Implements warn(text) of engine/rule_runner.lua. It prints each new text, and keeps it for
+ * policy_warning(). */
+int diagnostics_warn(lua_State *L);
+
+/* If the error at `index` is the rejection of a `tx` method that a hook has called wrongly, returns
+ * the FILE:LINE of the call, and otherwise NULL. [-0, +0] */
+const char *diagnostics_wrong_call(lua_State *L, int index);
+
 /* A Lua message handler that applies blame_author(), and records the traceback if it is wanted. */
 int diagnostics_on_error(lua_State *L);
 /* Works like lua_pcall() with that message handler. */

@@ -71,10 +71,18 @@ struct diagnostics {
     struct buf printed, traceback;
     /* The error message that belongs to `traceback`. A long message is truncated. */
     char error[128];
+    /* The latest rejection that was raised, if an author's call of `tx` has caused it. The address
+     * of this member is the registry key of the latest rejection. */
+    struct {
+        char where[SANDBOX_WHERE_BYTES]; /* Empty if it has another cause. */
+        int calls;                       /* The depth of the stack at `where`. */
+        bool is_in_hook;
+    } wrong_call;
+    char warning[ERROR_MESSAGE_BYTES]; /* See policy_warning(). */
     uint64_t requests;
     struct rule_total {
         struct rule_cost cost;
-        uint64_t samples;
+        uint64_t samples, rejections;
     } totals[RULE_TOTALS_MAX];
     size_t totals_count;
 };

@@ -488,6 +488,8 @@ int node_rehearse(lua_State *L)
     const struct policy *rules = script_vm(L)->scripts->rules;
     r->options.venue_zone = rules != NULL ? policy_venue_zone(rules) : NULL;
     r->options.last = (uint64_t)fields_integer(L, 1, "last");
+    r->options.shares_last = fields_integer(L, 1, "shares_last") != 0;
+    r->options.lists_lines = fields_integer(L, 1, "lists_lines") != 0;
     r->options.since_ms = (uint64_t)fields_integer(L, 1, "since");
     r->options.profile = fields_integer(L, 1, "profile") != 0;
     uint64_t limit_ms = (uint64_t)fields_integer(L, 1, "limit_ms");

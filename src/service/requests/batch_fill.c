@@ -4,6 +4,8 @@
  * the policy, its result is stored under its ID, and its state changes are added to the entry. */
 #include <string.h>
 
+#include "base/text.h"
+#include "command/answer_facts.h"
 #include "command/command_secret.h"
 #include "policy/runs/run_guard.h"
 #include "raftio/stages.h"
@@ -43,6 +45,12 @@ static bool is_final_result(int code)
     case ERR_NOMEM: return false;
     default: return true;
     }
+}
+
+/* Returns the rule that has rejected the request, or an empty span. */
+static struct span rule_of(const struct policy_response *response)
+{
+    return text_beginning(facts_read(buf_span(&response->facts)).rule, ID_BYTES_MAX);
 }
 
 /* Stores a request's outcome under the request ID `id`, so that a retry gets the same result. */
@@ -199,7 +207,8 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
 
 /* Saves a rejected request that is not stored in the Raft log. The request can then be replayed
  * when a new policy is tested against past requests. */
-static void record_rejection(struct service *s, const struct batch *b, const struct pending *p)
+static void record_rejection(struct service *s, const struct batch *b, const struct pending *p,
+                             bool is_logged)
 {
     /* Record only writes that are not dry runs and whose failure was not transient. READ_NONE means
      * that the command writes. */
@@ -213,7 +222,8 @@ static void record_rejection(struct service *s, const struct batch *b, const str
             .digest = store_digest(cluster_store(s->cluster)),
             .code = b->response->code,
             .user = p->user.name,
-            .argv = call_storable_argv(&p->call, &scratch),
+            .argv = is_logged ? SPAN_EMPTY : call_storable_argv(&p->call, &scratch),
+            .rule = rule_of(b->response),
         };
         recorder_add(s->recorder, &r);
         buf_free(&scratch);
@@ -290,10 +300,14 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             active_policy_report_error(s, &e, /*is_in_response=*/false);
         }
         sale_outcomes_add(s, &p->call, &p->user, b->response);
+        if (b->response->code != 0 && !p->call.dry_run) {
+            policy_count_rejection(s->policy, b->response);
+        }
         /* A rejected request without an ID is not written to the Raft log. Save the request outside
-         * the log, so that it can be replayed later to test a new policy. */
-        if (b->response->code != 0 && id.len == 0) {
-            record_rejection(s, b, p);
+         * the log, so that it can be replayed later to test a new policy. For one with an ID,
+         * save only the rule, which the log lacks. */
+        if (b->response->code != 0 && (id.len == 0 || rule_of(b->response).len > 0)) {
+            record_rejection(s, b, p, /*is_logged=*/id.len > 0);
         }
         if (!run_record(&run, b->response)) {
             store_tx_undo(store);

@@ -101,9 +101,10 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
 void active_policy_report_error(struct service *s, const struct error *e, bool is_in_response)
 {
     struct active_policy *a = s->active;
-    char plugin[PLUGIN_NAME_BYTES_MAX + 1];
+    char plugin[PLUGIN_NAME_BYTES_MAX + 1], details[ERROR_MESSAGE_BYTES];
+    policy_errors_details(cluster_store(s->cluster), e, is_in_response, details);
     if (policy_failed_plugin(s->policy, plugin)) {
-        plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e, is_in_response);
+        plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e, details);
         return;
     }
     if (a->failed_version == 0) {
@@ -111,7 +112,7 @@ void active_policy_report_error(struct service *s, const struct error *e, bool i
          * a->errors then holds the location of the load failure, which must be kept. */
         policy_errors_set_location(&a->errors, e);
     }
-    policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e, is_in_response);
+    policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e, details);
 }
 
 /* ---- The first policy of a cluster ----------------------------------------------------- */

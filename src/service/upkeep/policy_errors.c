@@ -2,8 +2,10 @@
  *
  * The client receives the full error, but the operator might never see it. An error message may
  * contain a customer or an access code, which must not be logged. Only the location (FILE:LINE) is
- * therefore logged, each at most once per LOG_INTERVAL_MS. The location is also sent to the other
- * nodes with this node's status report, so that `doctor` shows it on any node. */
+ * therefore logged, each at most once per LOG_INTERVAL_MS. An error that is in no response is
+ * logged with its text, without what names a person or an order. The location is also sent to the
+ * other nodes with this node's status report, so that `doctor` shows it on any node. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -89,14 +91,68 @@ static bool is_news(struct policy_errors *all, uint64_t now_ms, uint64_t owner,
     return true;
 }
 
-static const char *way_to_details(bool is_in_response)
+/* ---- The details of an error ---- */
+
+static bool note_order(void *has_order, const struct order *o)
 {
-    return is_in_response ? "repeat the request with --dry-run for details"
-                          : "no response has this error, so reproduce it in a spec for details";
+    (void)o;
+    *(bool *)has_order = true;
+    return false;
+}
+
+static bool is_personal(const struct store *store, struct span word)
+{
+    bool has_order = store_order(store, word) != NULL;
+    store_orders(store, &(struct order_filter){ .customer = word, .status = -1 }, note_order,
+                 &has_order);
+    return has_order || memchr(word.data, '@', word.len) != NULL;
+}
+
+static bool is_word_char(char c) { return isalnum((unsigned char)c) || (unsigned char)c >= 0x80; }
+
+/* Returns the length of the longest personal text at the start of `text`, or 0. An ID may contain
+ * punctuation, so every end of a word is tried. An email address ends at a space. */
+static size_t personal_length(const struct store *store, const char *text)
+{
+    size_t longest = 0;
+    for (size_t len = 1; len <= ID_BYTES_MAX && text[len - 1] != 0; len++) {
+        const bool ends_word = is_word_char(text[len - 1]) && !is_word_char(text[len]);
+        const bool has_at = memchr(text, '@', len) != NULL,
+                   has_space = memchr(text, ' ', len) != NULL;
+        if (ends_word && !(has_at && has_space) && is_personal(store, span_make(text, len))) {
+            longest = len;
+        }
+    }
+    return longest;
+}
+
+void policy_errors_details(const struct store *store, const struct error *e, bool is_in_response,
+                           char out[ERROR_MESSAGE_BYTES])
+{
+    const char *text =
+        is_in_response ? "repeat the request with --dry-run for details" : e->message;
+    const struct span location = find_location(text);
+    size_t n = 0;
+    for (const char *at = text; *at != 0 && n + 4 < ERROR_MESSAGE_BYTES;) {
+        const bool starts_word = at == text || !is_word_char(at[-1]);
+        const bool is_location =
+            location.len > 0 && at >= location.data && at < location.data + location.len;
+        size_t hidden =
+            starts_word && !is_location && !is_in_response ? personal_length(store, at) : 0;
+        if (hidden > 0) {
+            memcpy(out + n, "***", 3);
+            n += 3;
+            at += hidden;
+        } else {
+            out[n++] = (char)((unsigned char)*at < ' ' ? ' ' : *at);
+            at++;
+        }
+    }
+    out[n] = 0;
 }
 
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                       const struct error *e, bool is_in_response)
+                       const struct error *e, const char *details)
 {
     all->failed_ms = now_ms;
     struct span location = find_location(e->message);
@@ -104,17 +160,17 @@ void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t vers
         return;
     }
     if (is_ours(e, location)) {
-        log_error("Usher's own code failed at %.*s: %s, and report them as a bug",
-                  SPAN_ARG(location), way_to_details(is_in_response));
+        log_error("Usher's own code failed at %.*s: %s; report this as a bug", SPAN_ARG(location),
+                  details);
         return;
     }
     log_error("policy %u failed%s%.*s: %s; `policy rollback` restores the previous version",
               (unsigned)version, location.len > 0 ? " at " : "", (int)location.len,
-              location.data != NULL ? location.data : "", way_to_details(is_in_response));
+              location.data != NULL ? location.data : "", details);
 }
 
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
-                       const struct error *e, bool is_in_response)
+                       const struct error *e, const char *details)
 {
     all->failed_ms = now_ms;
     (void)snprintf(all->location, sizeof all->location, "%s", plugin);
@@ -124,7 +180,7 @@ void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *p
     }
     log_error("plugin %s failed%s%.*s: %s; `plugin disable %s` turns the plugin off", plugin,
               location.len > 0 ? " at " : "", (int)location.len,
-              location.data != NULL ? location.data : "", way_to_details(is_in_response), plugin);
+              location.data != NULL ? location.data : "", details, plugin);
 }
 
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms)

@@ -121,14 +121,17 @@ struct policy_errors {
 /* Stores an error's FILE:LINE in all->location. If FILE:LINE does not fit, the beginning of the
  * path is cut off, so that the file name and the line number are kept. */
 void policy_errors_set_location(struct policy_errors *all, const struct error *e);
-/* Records that policy `version` failed and logs the location, at a limited rate. `is_in_response`
- * says that a request was answered with the error, so that repeating it shows the details. */
+/* Writes what the log may say about an error. `is_in_response` says that a request was answered
+ * with the error, so that repeating it shows the details. */
+void policy_errors_details(const struct store *store, const struct error *e, bool is_in_response,
+                           char out[ERROR_MESSAGE_BYTES]);
+/* Records that policy `version` failed, and logs the location and `details` at a limited rate. */
 void policy_errors_log(struct policy_errors *all, uint64_t now_ms, uint32_t version,
-                       const struct error *e, bool is_in_response);
+                       const struct error *e, const char *details);
 /* Records that a plugin failed, and logs the error's FILE:LINE at a limited rate. For a plugin,
  * all->location is set to the plugin's name instead of to FILE:LINE. */
 void plugin_errors_log(struct policy_errors *all, uint64_t now_ms, const char *plugin,
-                       const struct error *e, bool is_in_response);
+                       const struct error *e, const char *details);
 /* Returns true if the policy has failed within the last POLICY_FAILED_MS. */
 bool policy_errors_are_recent(const struct policy_errors *all, uint64_t now_ms);
 

@@ -104,6 +104,11 @@ local function describe(node, masker, request)
         if not utf8.len(word) then words[i], request.has_hidden_words = "***", true end
     end
     request.words = words
+    for _, field in ipairs { "request_id", "rule" } do
+        local text = request[field]
+        local is_safe = text and utf8.len(text) and not request.has_hidden_words
+        request[field] = is_safe and masker:word(text, request.index) or nil
+    end
     return json.encode(request) .. "\n"
 end
 

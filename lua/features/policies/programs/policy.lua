@@ -309,7 +309,7 @@ return {
                 .. "one of them.",
             example = "usher policy requests --rejected --since 2d",
             args = { { "text", "string", optional = true, many = true,
-                help = "list only requests that contain this text" } },
+                help = "list only requests that contain this text, or have it as their request ID" } },
             options = {
                 { "rejected", "bool", help = "list only rejected requests" },
                 { "since", "string", min = 1, meta = "TIME",
@@ -326,8 +326,8 @@ return {
             example = "usher policy debug book 1 ann C1 </dev/null",
             args = {
                 { "target", "file", optional = true, meta = "REQUEST|ORDER|PATH|COMMAND",
-                    help = "a request as `policy requests` lists it, an order whose request is replayed, a policy with "
-                    .. "a failing spec, or a command to run against the current state" },
+                    help = "a request as `policy requests` lists it, a request ID, an order whose request is replayed, "
+                    .. "a policy with a failing spec, or a command to run against the current state" },
                 { "arg", "string", optional = true, many = true, help = "an argument of that command" },
             },
             options = {

@@ -127,7 +127,7 @@ describe("a rehearsal of what already runs (seed " .. SEED .. ")", function()
         for _, report in ipairs { rehearse("policy", "rehearse", POLICY, "--quick", "--since", began),
             rehearse("plugin", "rehearse", bundle(PLUGIN), "--quick", "--since", began) } do
             assert.equal(0, report.not_rebuilt)
-            assert.is_true(accepted > STEPS and report.requests > accepted, json.encode(report))
+            assert.is_true(accepted > STEPS and report.requests + report.unaffected > accepted, json.encode(report))
         end
     end)
 

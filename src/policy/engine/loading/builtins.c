@@ -230,6 +230,8 @@ void builtins_open(lua_State *L)
     modules_require(L, "engine.rule_runner");
     lua_pushcfunction(L, builtins_where);
     lua_setfield(L, -2, "where");
+    lua_pushcfunction(L, diagnostics_warn);
+    lua_setfield(L, -2, "warn");
     rules_open(L);
     modules_require(L, "engine.shared_values");
     shared_values_open(L);

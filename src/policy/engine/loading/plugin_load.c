@@ -60,8 +60,9 @@ static int raise_from_plugin(lua_State *L, int status)
     const struct object *tx = lua_touserdata(L, lua_upvalueindex(UPVALUE_TX));
     /* p->sb.over is true if the instruction budget has run out. */
     if (status == LUA_ERRRUN && !p->sb.over && lua_istable(L, -1)) {
-        /* Writing too much is a failure, although the client gets a rejection. */
-        char *name = p->wrote_too_much ? p->plugins.failed : p->rejected.plugin;
+        /* These are failures, although the client gets a rejection. */
+        const bool has_failed = p->wrote_too_much || diagnostics_wrong_call(L, -1) != NULL;
+        char *name = has_failed ? p->plugins.failed : p->rejected.plugin;
         if (name[0] == 0) {
             memcpy(name, tx->id, (size_t)tx->id_len + 1);
         }
