@@ -1,6 +1,7 @@
 --- Implements `usher policy test PATH [--customers N] [--seed N] [BUSTED-OPTION...]`. It runs busted on a policy's
 --- *_spec.lua files inside the usher process. Like busted, it exits the process if a test fails.
-local path, kind, numbers = ... -- `kind` is "folder" or "file". `numbers` override the options of property tests.
+-- `kind` is "folder" or "file". `numbers` override the options of property tests. `on_end` runs after the last test.
+local path, kind, numbers, on_end = ...
 
 --- Prints an error message and exits with status 1.
 local function fail(text)
@@ -43,6 +44,10 @@ local execute, has_run = require "busted.execute", false
 package.loaded["busted.execute"] = function(busted)
     busted.subscribe({ "test", "start" }, function()
         has_run = true
+        return nil, true
+    end)
+    busted.subscribe({ "exit" }, function()
+        if on_end then on_end() end
         return nil, true
     end)
     return execute(busted)

@@ -417,17 +417,21 @@ void line_trace_print(struct line_trace *t, struct span text)
 
 static void note_line(lua_State *L, lua_Debug *event, void *lines)
 {
-    char where[SANDBOX_WHERE_BYTES];
-    if (event->event == LUA_HOOKLINE && lua_getinfo(L, "S", event) != 0 &&
+    if (event->event == LUA_HOOKLINE && lua_getinfo(L, "S", event) != 0 && event->source[0] != 0 &&
         !vm_is_engine_file(event->short_src)) {
-        (void)snprintf(where, sizeof where, "%s:%d", event->short_src, event->currentline);
+        lua_pushfstring(lines, "%s:%d", file_of(event), event->currentline);
         lua_pushboolean(lines, 1);
-        lua_setfield(lines, -2, where);
+        lua_rawset(lines, -3);
     }
+}
+
+void line_trace_note_script_lines(struct sandbox *sb, lua_State *lines)
+{
+    sb->on_line = lines != NULL ? note_line : NULL;
+    sb->on_line_arg = lines;
 }
 
 void line_trace_note_lines(struct policy *p, lua_State *lines)
 {
-    p->sb.on_line = lines != NULL ? note_line : NULL;
-    p->sb.on_line_arg = lines;
+    line_trace_note_script_lines(&p->sb, lines);
 }

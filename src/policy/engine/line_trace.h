@@ -50,5 +50,7 @@ void line_trace_free(struct line_trace *t);
 /* From now on, sets the key "FILE:LINE" for each line of a user's code that runs, in the table on
  * top of the stack of `lines`, which belongs to another Lua state. NULL stops that. */
 void line_trace_note_lines(struct policy *p, lua_State *lines);
+/* Does the same for a script VM, from its next time slice on. */
+void line_trace_note_script_lines(struct sandbox *sb, lua_State *lines);
 
 #endif

@@ -796,5 +796,7 @@ int luaopen_usher_house(lua_State *L)
     lua_setfield(L, -2, "script_host");
     lua_pushcfunction(L, spec_trace_start);
     lua_setfield(L, -2, "trace_scripts");
+    lua_pushcfunction(L, spec_trace_note_lines);
+    lua_setfield(L, -2, "note_script_lines");
     return 1;
 }

@@ -8,6 +8,8 @@
  * trace_scripts(builtins, stop, query, until_true) traces all hosts for the rest of the process,
  * with the options of policy/engine/line_trace.h. The result's finish() returns the JSON.
  *
+ * note_script_lines(set) adds "FILE:LINE" to `set` for each line that any host runs from then on.
+ *
  * work() returns the count of base/work.h.
  *
  * script_host(options) returns a host. The options are `site`, `sender`, `seed`, `memory_bytes` and

@@ -92,6 +92,8 @@ int spec_push_message(struct spec_host *h, lua_State *L);
 
 /* Implements trace_scripts() of spec_host.h. */
 int spec_trace_start(lua_State *L);
+/* Implements note_script_lines(). */
+int spec_trace_note_lines(lua_State *L);
 bool spec_trace_is_complete(void);
 /* Adds a VM to the trace, if there is one. */
 void spec_trace_vm(struct vm *vm);

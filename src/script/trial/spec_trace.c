@@ -6,6 +6,7 @@
 #include "script/trial/spec_host_impl.h"
 
 static struct line_trace *trace;
+static lua_State *noted_lines; /* The thread that has the set of note_script_lines(), or NULL. */
 
 static void push_require(lua_State *L) { push_runtime(L, "require_builtin"); }
 
@@ -29,12 +30,25 @@ int spec_trace_start(lua_State *L)
     return 1;
 }
 
+int spec_trace_note_lines(lua_State *L)
+{
+    luaL_checktype(L, 1, LUA_TTABLE);
+    lua_settop(L, 1);
+    luaL_argcheck(L, noted_lines == NULL, 1, "this process already notes lines");
+    noted_lines = lua_newthread(L);
+    lua_rawsetp(L, LUA_REGISTRYINDEX, (void *)&noted_lines);
+    lua_xmove(L, noted_lines, 1);
+    return 0;
+}
+
 bool spec_trace_is_complete(void) { return trace != NULL && line_trace_is_complete(trace); }
 
 void spec_trace_vm(struct vm *vm)
 {
     if (trace != NULL && vm->kind != VM_SHIPPED) {
         line_trace_add_script(trace, &vm->sandbox);
+    } else if (noted_lines != NULL && vm->kind != VM_SHIPPED) {
+        line_trace_note_script_lines(&vm->sandbox, noted_lines);
     }
 }
 
