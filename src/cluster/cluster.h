@@ -337,9 +337,9 @@ struct cluster_member {
     /* 1 if the state hash (digest) that the member reported equals this node's, -1 if it differs,
      * and 0 if unknown. */
     int digest_agrees;
-    bool has_own_changes; /* It has committed a client's change that this node may lack. */
-    /* Its commit index if several voters have committed such a change, and otherwise 0. This node
-     * was put back if it cannot catch up with that index, or if `other_history` is set too. */
+    /* Its commit index if it has a client's change that several voters have committed, and that
+     * this node may lack. Otherwise 0. This node was put back if it cannot catch up with that
+     * index, or if `other_history` is set, which needs such a change too. */
     uint64_t shared_commit;
     bool other_history; /* Its committed entries differ from this node's. */
 };

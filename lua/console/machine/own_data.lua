@@ -1,4 +1,5 @@
 --- Finds this machine's data after the profile's `nodes` have changed.
+local files = require "console.files"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
@@ -69,6 +70,19 @@ function M.peers(profile)
     local path = host.json.decode(profile.json).peers_file
     if path and native.file_kind(path) then return path, native.read_text(path) end
     return nil, nil
+end
+
+--- Replaces the text of the profile's `peers_file`, if the profile names one.
+---@param profile Profile
+---@param text string
+function M.replace_peers(profile, text)
+    local path = host.json.decode(profile.json).peers_file
+    if not path then return end
+    local folder, name = path:match "^(.*)/([^/]*)$"
+    os.remove(path .. ".part")
+    files.create(folder, name .. ".part", text)
+    local _, why = os.rename(path .. ".part", path)
+    if why then program.fail("IO", "cannot rename " .. why, "remove the cause, and repeat the command") end
 end
 
 --- Returns the command that gives the profile's new addresses to the members that it lacks. It pairs them in order.

@@ -6,6 +6,7 @@
 local files = require "console.files"
 local host = require "base.host"
 local native = require "console.native"
+local own_data = require "console.machine.own_data"
 local program = require "console.program"
 
 local M = {}
@@ -100,11 +101,14 @@ function M.prepare(o, profile, id, directory)
             "restore a backup: usher restore FILE; but if its cluster has other nodes by now, add them to `nodes`")
     end
     local is_used = has_data(directory)
+    local list = table.concat(others, "\n") .. "\n"
+    -- Only the profile's own nodes get its `login`.
+    if #others >= #profile.nodes then own_data.replace_peers(profile, list) end
     check_majority(o, others)
     if is_used then keep_aside(profile, address, directory) end
     if not profile.nodes[2] and not native.file_kind(directory .. "/" .. REJOIN) then
         native.make_folder(directory, tonumber("700", 8))
-        files.create(directory, REJOIN, table.concat(others, "\n") .. "\n")
+        files.create(directory, REJOIN, list)
     end
     return host.json.encode(command_for(o, others, { "replace-node", address, address, "--yes" }))
 end

@@ -1,7 +1,6 @@
 --- Gives the members of a stopped cluster new addresses in this machine's data. It runs in the client. It checks
 --- everything first, and can be repeated after an interruption.
 local address_form = require "console.connection.address"
-local files = require "console.files"
 local moved_or_copied = require "console.machine.moved_or_copied"
 local native = require "console.native"
 local own_data = require "console.machine.own_data"
@@ -77,12 +76,8 @@ local function check_target(target)
 end
 
 local function update_peers_file(profile, moves)
-    local path, text = own_data.peers(profile)
-    if not (path and text) then return end
-    local folder, name = path:match "^(.*)/([^/]*)$"
-    os.remove(path .. ".part")
-    files.create(folder, name .. ".part", (text:gsub("%S+", moves)))
-    rename(path .. ".part", path)
+    local _, text = own_data.peers(profile)
+    if text then own_data.replace_peers(profile, (text:gsub("%S+", moves))) end
 end
 
 ---@param o Invocation

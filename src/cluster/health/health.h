@@ -44,7 +44,7 @@ bool peer_misses_pings(const struct cluster_peer *p);
 
 /* Sets v->commit, and the fields about the newest write and client's change that are in memory. */
 void history_report(struct cluster *c, struct cluster_vitals *v);
-/* Sets m->has_own_changes, m->shared_commit and m->other_history from m->vitals. */
+/* Sets m->shared_commit and m->other_history from m->vitals. */
 void history_compare(const struct cluster *c, struct cluster_member *m);
 
 /* ---- Links to the other members (links.c) ---------------------------------------------------- */

@@ -57,9 +57,9 @@ static bool has_applied(const struct cluster *c, uint64_t index)
 void history_compare(const struct cluster *c, struct cluster_member *m)
 {
     const struct cluster_vitals *v = &m->vitals;
-    m->has_own_changes =
+    const bool may_lack_change =
         !has_applied(c, v->change_index) || write_time_ms(c, v->change_index) != v->change_time_ms;
-    if (m->has_own_changes && v->wrote_alone == 0) {
+    if (may_lack_change && v->wrote_alone == 0) {
         m->shared_commit = v->commit;
         m->other_history =
             has_applied(c, v->write_index) && write_time_ms(c, v->write_index) != v->write_time_ms;

@@ -131,7 +131,6 @@ void election_forget_delay(struct cluster *c);
 
 /* ---- The only voter (sole_voter.c) ----------------------------------------------------------- */
 
-bool is_sole_voter(const struct cluster *c);
 /* Makes the only voter ask the other nodes, or lead at once if it knows none. Call it once. */
 void sole_voter_start(struct cluster *c);
 /* Returns true if this node is the only voter, but may not elect itself now. */

@@ -84,8 +84,10 @@ static void on_timer(void *arg)
     if (c->raft.state == RAFT_LEADER) {
         state->leader_timeout_ms = now;
     }
-    if (c->raft.state == RAFT_FOLLOWER && sole_voter_must_wait(c)) {
-        c->raft.follower_state.current_leader.id = 0; /* As libraft would, so that it can vote. */
+    if (c->raft.state != RAFT_LEADER && !may_campaign(c)) {
+        if (c->raft.state == RAFT_FOLLOWER) { /* As libraft would, so that it can vote. */
+            c->raft.follower_state.current_leader.id = 0;
+        }
         c->raft.election_timer_start = now;
         timer_arm(c);
     } else {

@@ -111,6 +111,8 @@ void sole_voter_start(struct cluster *c)
     if (!is_sole_voter(c)) {
         return;
     }
+    /* It has committed whatever it has stored, also in the second before that was noted. */
+    journal_note_commit(c->journal, c->raft.last_stored);
     c->driver_state->asking_until_ms = now_ms(c) + ASK_ELECTIONS * (uint64_t)c->election_ms;
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
         p->needed_until_ms = c->driver_state->asking_until_ms;

@@ -115,6 +115,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "disk_full", (v->disk & DISK_FULL) != 0);
     script_set_bool(L, "disk_hangs", (v->disk & DISK_HANGS) != 0);
     script_set_bool(L, "has_mismatch", v->mismatch_index != 0);
+    script_set_bool(L, "has_led_alone", v->has_led_alone != 0);
     script_set_bool(L, "lacks_file", v->lacks_file != 0);
     script_set_bool(L, "start_fails", v->start_fails != 0);
     if (v->members_hash != 0) {
@@ -215,6 +216,7 @@ static int node_members(lua_State *L)
         /* 1 if the member's state hash equals this node's, -1 if it differs, and 0 if unknown. The
          * casts let -1 pass through the unsigned parameter. */
         script_set_integer(L, "digest_agrees", (uint64_t)(int64_t)m->digest_agrees);
+        script_set_integer(L, "shared_commit", m->shared_commit);
         script_set_bool(L, "other_history", m->other_history);
         if (m->vitals_ms != UINT64_MAX) {
             push_vitals(L, m);

@@ -1,5 +1,7 @@
 /* Tests nodes whose data is put back from an image. */
 #include "cluster/core/peers.h"
+#include "cluster/log/cluster_log.h"
+#include "cluster/log/log_state.h"
 #include "cluster/raft/raft_state.h"
 #include "unit/cluster/member_fixture.h"
 
@@ -269,6 +271,135 @@ static void test_last_voter_leads_beside_former_members(void **state)
     world_free(w);
 }
 
+/* ---- An old image that has led alone --------------------------------------------------------- */
+
+static bool is_out(void *n) { return ((struct node *)n)->role == ROLE_QUARANTINED; }
+
+static void restart(struct node *n)
+{
+    node_crash(n, SIM_KILL);
+    node_start(n);
+}
+
+static void compact(struct node *n)
+{
+    while (!cluster_purge(n->c, node_status(n).applied - 1)) {
+        sim_run(n->w->sim, 100);
+    }
+}
+
+/* Returns what the leader knows of a member. */
+static struct cluster_member as_member(struct node *n)
+{
+    const struct cluster_status s = node_status(world_wait_leader(n->w));
+    for (size_t i = 0; i < s.members_count; i++) {
+        if (strcmp(s.members[i].address, n->address) == 0) {
+            return s.members[i];
+        }
+    }
+    fail_msg("%s is no member", n->address);
+    return s.members[0];
+}
+
+enum fork_flags {
+    SAME_TERM = 1,       /* Both histories begin the same term. */
+    RESTART_UNHEARD = 2, /* It is killed before its first contact. */
+    FAR_BEHIND = 4,      /* The others no longer remember their digests from that time. */
+    COMPACTED = 8,       /* They can only send a snapshot. */
+    LONG_FORK = 16,      /* Its own entries take the place of all later memberships. */
+    FORK_KINDS = 32
+};
+
+/* Grows a node to three, and lets its image sell alone. Returns with the network still cut. */
+static struct world *sell_alone(uint64_t seed, unsigned flags)
+{
+    struct world *w = start_members(seed, 1, 3);
+    struct node *first = &w->nodes[0];
+    struct error e = { 0 };
+    world_propose(w, 1);
+    sim_take_image(w->sim, first->address);
+    if (flags & SAME_TERM) {
+        restart(first);
+    }
+    world_propose(w, 3);
+    for (unsigned i = 1; i < 3; i++) {
+        node_start(&w->nodes[i]);
+        w->nodes[i].outside = false;
+        assert_int_equal(change_member(first, CHANGE_ADD, w->nodes[i].address, ""), 0);
+    }
+    world_propose(w, flags & FAR_BEHIND ? DIGEST_RING + 10 : 40);
+    node_crash(first, SIM_KILL);
+    first->outside = true;
+    world_propose(w, 2);
+    for (unsigned i = 1; i < 3 && (flags & COMPACTED); i++) {
+        compact(&w->nodes[i]);
+    }
+    const unsigned acks = w->acks;
+    sim_isolate(w->sim, first->address);
+    put_back(first);
+    sim_run(w->sim, 1000);
+    for (int i = flags & LONG_FORK ? 30 : 1; i > 0; i--) {
+        assert_int_equal(node_propose(first, &e), 0);
+        sim_run(w->sim, 20);
+    }
+    assert_true(w->acks > acks);
+    w->acks = acks;
+    return w;
+}
+
+/* However the two histories meet, the image stays out, keeps its sale, and closes nobody's. */
+static void test_image_that_has_led_alone_stays_out(void **state)
+{
+    (void)state;
+    for (unsigned flags = 0; flags < FORK_KINDS; flags++) {
+        struct world *w = sell_alone(100 + flags, flags);
+        struct node *first = &w->nodes[0];
+        const uint64_t sale = node_status(first).last;
+        const uint64_t sold_ms = write_time_ms(first->c, sale);
+        if (flags & RESTART_UNHEARD) {
+            node_crash(first, SIM_KILL);
+            list_all(first);
+        }
+        sim_heal(w->sim);
+        if (flags & RESTART_UNHEARD) {
+            node_start(first);
+        }
+        if (!sim_run_until(w->sim, 20000, is_out, first)) {
+            fail_msg("with the flags %u, the image is not quarantined", flags);
+        }
+        for (int starts = 0; starts < 2; starts++) {
+            sim_run(w->sim, 15000);
+            const struct cluster_member m = as_member(first);
+            assert_true(m.vitals.role == ROLE_QUARANTINED && m.vitals.has_led_alone);
+            assert_true(m.shared_commit == 0 && !m.other_history);
+            assert_int_equal(write_time_ms(first->c, sale), sold_ms);
+            restart(first);
+            assert_int_equal(node_status(first).role, ROLE_QUARANTINED);
+        }
+        world_propose(w, 2);
+        assert_false(w->nodes[1].fatal || w->nodes[2].fatal);
+        world_free(w);
+    }
+}
+
+/* The record of the growth must not stop an image whose entries are all the cluster's. */
+static void test_unused_image_takes_a_snapshot(void **state)
+{
+    (void)state;
+    struct world *w = grow_after_image(68, false);
+    struct node *first = &w->nodes[0];
+    node_crash(first, SIM_KILL);
+    world_propose(w, 5);
+    compact(&w->nodes[1]);
+    compact(&w->nodes[2]);
+    list_all(first);
+    put_back(first);
+    world_check(w);
+    assert_int_equal(first->restored_events, 1);
+    assert_false(first->fatal);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +410,8 @@ int main(void)
         cmocka_unit_test(test_first_node_keeps_its_own_sales),
         cmocka_unit_test(test_returning_node_keeps_what_was_committed),
         cmocka_unit_test(test_leader_sees_other_history_of_same_term),
+        cmocka_unit_test(test_image_that_has_led_alone_stays_out),
+        cmocka_unit_test(test_unused_image_takes_a_snapshot),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

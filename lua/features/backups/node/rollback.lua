@@ -184,11 +184,12 @@ local function search_archive(node)
 end
 
 --- A member whose log cannot take the leader's entries never sees them differ from its archive, so the leader looks.
+--- Only clients' changes that several voters have committed count, because an old image may have led alone.
 local function compare_members(node)
     local status = node.status()
     for _, member in ipairs(status.role == "leader" and status.ready and node.members() or {}) do
         local vitals, address = member.vitals, member.address
-        if vitals and (member.other_history or lacks(node, vitals.commit)) then
+        if vitals and (member.other_history or lacks(node, member.shared_commit)) then
             report(node, vitals.commit, ("--until end --history %s%s --cluster %s")
                 :format(shell_word(address), id_option(node, address), status.cluster), address)
         end

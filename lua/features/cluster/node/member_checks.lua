@@ -50,6 +50,18 @@ function M.quorum(view)
     return row("quorum", "ok", ("%s: %d may fail"):format(text, may_fail))
 end
 
+local function quarantine_row(member)
+    if not member.vitals.has_led_alone then
+        return row("reach", "error",
+            member.address .. " has quarantined itself, and may have sales that the others lack",
+            'read the reason in its log, and see "A node was put back from an image" in docs/operate/recover.md')
+    end
+    return row("reach", "error", member.address .. " was put back from an image, and has quarantined itself; whatever "
+        .. "it has sold alone is kept in its data directory, and is not in the cluster",
+        'restart it with `usher node --rebuild`, which keeps its files aside; see "A node has led alone" in '
+            .. "docs/operate/recover.md")
+end
+
 --- Returns a row for each member that is unreachable, quarantined, unresponsive, drained or not yet a voter.
 function M.reach(view)
     local rows, has_leader = {}, view.status.leader ~= "" -- Without a leader, no node can be replaced.
@@ -61,11 +73,8 @@ function M.reach(view)
                     or ""))
         end
         if member.reachable and member.vitals and member.vitals.role == "quarantined" then
-            rows[#rows + 1] = row("reach", "error",
-                member.address .. " has quarantined itself, and may have sales that the others lack",
-                'read the reason in its log, and see "A node was put back from an image" in docs/operate/recover.md')
-        end
-        if member.deaf then -- The member is connected, but has not responded to several pings.
+            rows[#rows + 1] = quarantine_row(member)
+        elseif member.deaf then -- The member is connected, but has not responded to several pings.
             local has_sent_recently = (member.heard_ms or math.huge) < 3000 -- It sent something in the last 3 seconds.
             rows[#rows + 1] = row("reach", "warn", member.address .. (has_sent_recently
                 and " can send to this node, but does not receive from it"
