@@ -100,6 +100,16 @@ function M.finish(tx, queue)
     return record.due_at
 end
 
+--- Ends all schedules of a plugin, if the cluster can do that.
+---@param tx Tx
+---@param owner string
+function M.finish_all(tx, owner)
+    if not capabilities.has(tx, "ended_schedules") then return end
+    for _, key in ipairs(tx:keys(PREFIX .. owner .. "/", nil, RECORDS_PER_OWNER_MAX)) do
+        M.finish(tx, key:sub(#PREFIX + 1))
+    end
+end
+
 --- Returns the data for a job that someone adds outside its schedule, or nil if the queue has none.
 ---@param tx Tx
 ---@param queue string

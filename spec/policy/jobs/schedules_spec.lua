@@ -101,6 +101,17 @@ describe("a scheduled job", function()
         assert.same({}, house:jobs())
     end)
 
+    it("of a plugin that is installed again waits for its next time", function()
+        local text = [[return plugin { name = "p", usher = "0.7",
+            jobs = { night = { schedule = "03:00", run = function() end } } }]]
+        local house = house_at("2031-01-01 12:00", nil, { plugins = { text } })
+        house:advance "1m"
+        house:grants "change-plugin p remove"
+        house:pass "3d"
+        house:install(text)
+        assert.same({ "01-05 03:00" }, times(house:advance "24h"))
+    end)
+
     it("waits for the end of an upgrade", function()
         local house = house_at("2031-01-01 02:59", script "03:00", { feature_level = 6 })
         assert.same({}, house:advance "2m")

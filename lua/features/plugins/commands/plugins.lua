@@ -20,6 +20,7 @@ local previous_release = require "engine.previous_release"
 local quota = require "features.plugins.quota"
 local replaced_values = require "features.plugins.replaced"
 local runner = require "features.plugins.runner"
+local schedules = require "features.jobs.schedules"
 local settings = require "features.plugins.settings"
 local shipped = require "features.plugins.shipped"
 local undo = require "features.plugins.undo"
@@ -227,6 +228,7 @@ local function activate(tx, req, old, revision, values)
         replaced.values = old.values
         tx:set(revision_key(old.name, old.revision), replaced)
     end
+    if not old then schedules.finish_all(tx, record.name) end -- An earlier installation may have left some.
     save(tx, req, record.name, record)
     migration.begin(tx, manifest)
     failed_hooks.retry_soon(tx, record.name)
