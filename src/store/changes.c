@@ -23,6 +23,10 @@ struct change_feed {
     bool with_details; /* As for store_order_changes(). */
     bool reported;     /* A change has been reported for the current order. */
     bool renaming;     /* The current changes are those of a new chart. */
+    /* How many more tickets the current order has than before, apart from those that are already
+     * reported. It is negative for fewer. All other tickets that it gains or loses have moved. */
+    int64_t growth;
+    uint8_t ended_as; /* As in struct change. */
 };
 
 /* Returns the event with this number, or NULL. If an uncommitted log entry has removed the event,
@@ -44,8 +48,8 @@ static struct event *find_event_even_if_removed(const struct store *s, uint32_t 
 
 /* Reports a status change of the seat or area `p`. `count` is the number of tickets affected, and
  * nothing is reported if it is 0. */
-static void report_change(struct change_feed *f, const struct place *p, uint32_t count, int from,
-                          int to, const struct order *o)
+static void report_tickets(struct change_feed *f, const struct place *p, uint32_t count, int from,
+                           int to, const struct order *o, bool moved)
 {
     if (count > 0) {
         struct change c = { .event = find_event_even_if_removed(f->s, p->event),
@@ -54,10 +58,32 @@ static void report_change(struct change_feed *f, const struct place *p, uint32_t
                             .from = (uint8_t)from,
                             .to = (uint8_t)to,
                             .order = o,
-                            .renamed = f->renaming };
+                            .renamed = f->renaming,
+                            .moved = moved,
+                            .ended_as = f->ended_as };
         f->cb(f->arg, &c);
         f->reported = true;
     }
+}
+
+static void report_change(struct change_feed *f, const struct place *p, uint32_t count, int from,
+                          int to, const struct order *o)
+{
+    report_tickets(f, p, count, from, to, o, /* moved= */ f->renaming);
+}
+
+/* Reports tickets that the order has gained (`from` is SEAT_FREE) or lost. */
+static void report_difference(struct change_feed *f, const struct place *p, uint32_t count,
+                              int from, int to, const struct order *o)
+{
+    const int64_t sign = from == SEAT_FREE ? 1 : -1, left = sign * f->growth;
+    uint32_t unmoved = 0;
+    if (left > 0) {
+        unmoved = left < count ? (uint32_t)left : count;
+    }
+    f->growth -= sign * unmoved;
+    report_tickets(f, p, count - unmoved, from, to, o, /* moved= */ true);
+    report_tickets(f, p, unmoved, from, to, o, /* moved= */ false);
 }
 
 /* Counts the tickets that the order `o` has for the seat or standing area `p`. An order can list
@@ -115,17 +141,53 @@ static void report_place(struct change_feed *f, const struct order *from, const 
         report_change(f, p, both, seat_status_for_order(from), seat_status_for_order(to), o);
     }
     if (had > both) {
-        report_change(f, p, had - both, seat_status_for_order(from), SEAT_FREE, o);
+        report_difference(f, p, had - both, seat_status_for_order(from), SEAT_FREE, o);
     }
     if (has > both) {
-        report_change(f, p, has - both, SEAT_FREE, seat_status_for_order(to), o);
+        report_difference(f, p, has - both, SEAT_FREE, seat_status_for_order(to), o);
     }
 }
 
-/* Reports every seat and area that changed between two versions of an order, each only once. */
-static void report_order(struct change_feed *f, const struct order *from, const struct order *to)
+static int64_t count_tickets(const struct order *o)
+{
+    int64_t n = 0;
+    for (uint32_t i = 0; o != NULL && order_live(o) && i < o->places_count; i++) {
+        n += o->places[i].count;
+    }
+    return n;
+}
+
+_Static_assert(ORDER_HELD == 0, "0 in an undo record means that no cause is noted");
+
+void store_note_cause(struct store *s, int cause)
+{
+    struct undo_group *g = group_newest(s);
+    size_t i = g->len - 1;
+    while (g->records[i].kind != UNDO_ORDER) {
+        i--;
+    }
+    g->records[i].flags_new = (uint8_t)cause;
+}
+
+static uint8_t ended_as(const struct order *to, uint8_t cause)
+{
+    if (!order_live(to)) {
+        return to->status;
+    }
+    if (cause != 0 && cause != TICKETS_MOVED) {
+        return cause;
+    }
+    return to->status == ORDER_HELD ? ORDER_RELEASED : ORDER_CANCELLED;
+}
+
+/* Reports every seat and area that changed between two versions of an order, each only once.
+ * `cause` is from store_note_cause(), or 0. */
+static void report_order(struct change_feed *f, const struct order *from, const struct order *to,
+                         uint8_t cause)
 {
     f->reported = false;
+    f->growth = cause == TICKETS_MOVED ? 0 : count_tickets(to) - count_tickets(from);
+    f->ended_as = ended_as(to, cause);
     for (uint32_t i = 0; from != NULL && order_live(from) && i < from->places_count; i++) {
         if (!is_listed_earlier(from, i, &from->places[i])) {
             report_place(f, from, to, &from->places[i]);
@@ -301,7 +363,7 @@ static void report_group(struct store *s, unsigned nth, bool with_details,
         /* A retired order is not reported, because it would look like a cancellation. */
         if (u->kind == UNDO_ORDER && u->new.p != NULL) {
             /* `old.p` points to the order before the change, and `new.p` to the order after it. */
-            report_order(&f, u->old.p, u->new.p);
+            report_order(&f, u->old.p, u->new.p, u->flags_new);
             /* report_order() has set f.reported to whether this order's seats changed. */
             const struct order *to = u->new.p;
             if (with_details && !f.reported && to->places_count == 0) {
@@ -346,6 +408,32 @@ void store_newest_changes(struct store *s, void (*cb)(void *arg, const struct ch
 void store_order_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg)
 {
     report_group(s, 0, /* with_details= */ true, cb, arg);
+}
+
+void store_with_charts_after_entry(struct store *s, void (*cb)(void *arg), void *arg)
+{
+    const bool has_bodies = show_earlier_bodies(s, 1);
+    cb(arg);
+    if (has_bodies) {
+        show_present_bodies(&(struct change_feed){ .s = s }, 0);
+    }
+}
+
+const struct event *store_event_after_entry(const struct store *s, struct span id)
+{
+    for (unsigned i = 1; i < s->groups_len; i++) {
+        const struct undo_group *g = group_nth(s, i);
+        for (const struct undo *u = g->records; u < g->records + g->len; u++) {
+            if (u->kind != UNDO_EVENT) {
+                continue;
+            }
+            const struct event_object *ev = u->old.p != NULL ? u->old.p : u->new.p;
+            if (span_eq(ev->pub.id, id)) {
+                return u->old.p != NULL ? &ev->pub : NULL;
+            }
+        }
+    }
+    return store_event(s, id);
 }
 
 void store_charts_changed(struct store *s, void (*cb)(void *arg, uint32_t event, struct span chart),

@@ -249,6 +249,10 @@ struct change {
     /* A new chart has given the place another name. All such places become free under their old
      * names, and then get their status again under the new ones. */
     bool renamed;
+    /* The tickets are one end of a move, a swap, a split or a renaming, so nothing is sold or given
+     * back. Otherwise, tickets that an order frees do so with the enum order_status `ended_as`. */
+    bool moved;
+    uint8_t ended_as;
 };
 /* While `cb` runs, every event has the chart that it had at the time of the change. */
 void store_changes(struct store *s, void (*cb)(void *arg, const struct change *c), void *arg);

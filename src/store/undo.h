@@ -46,7 +46,7 @@ enum undo_kind {
 struct undo {
     uint8_t kind;
     /* For UNDO_TOUCH: the old and new value of the event's `sold` flag, which is set once the event
-     * has had an order. */
+     * has had an order. For UNDO_ORDER, `flags_new` is from store_note_cause(), or 0. */
     uint8_t flags_old, flags_new;
     /* Offset of the effect that caused this change, in the transaction's encoded effects. */
     uint32_t effects_at;

@@ -17,6 +17,7 @@
  * prices. */
 #include <string.h>
 
+#include "store/changes.h"
 #include "store/effects/effects_impl.h"
 
 /* Working state of an exchange. `kept` has the tickets that the first order keeps, and `second` has
@@ -219,6 +220,9 @@ static int exchange_orders(struct store *s, const struct effect *f, const uint32
         bool is_second_order = i == 1;
         to->price = is_second_order ? second_price : first_price;
         rc = change_order(s, slot[is_second_order ? 1 : 0], to, e);
+        if (rc == 0) {
+            store_note_cause(s, TICKETS_MOVED);
+        }
     }
     for (int i = 0; i < 3; i++) {
         order_free(s, steps[i]);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "store/changes.h"
 #include "store/order_items.h"
 
 int fail_no_order(struct span id, struct error *e)
@@ -374,6 +375,9 @@ int do_finish(struct store *s, const struct effect *f, struct error *e)
         to->status = stays_live ? o->status : (uint8_t)f->status;
         to->expires_ms = stays_live ? o->expires_ms : 0;
         rc = change_order(s, slot, to, e);
+    }
+    if (rc == 0) {
+        store_note_cause(s, f->status);
     }
     parts_free(s, &parts);
     return rc;

@@ -2,6 +2,7 @@
  * (EFFECT_GIVE) or anonymize a customer's orders (EFFECT_FORGET). */
 #include <string.h>
 
+#include "store/changes.h"
 #include "store/effects/effects_impl.h"
 #include "store/order_items.h"
 
@@ -126,7 +127,12 @@ static int split_off(struct store *s, const struct order *o, uint32_t slot, cons
         pool_put(&s->records, new_slot);
         return rc;
     }
-    return change_order(s, new_slot, new_order, e);
+    store_note_cause(s, TICKETS_MOVED);
+    rc = change_order(s, new_slot, new_order, e);
+    if (rc == 0) {
+        store_note_cause(s, TICKETS_MOVED);
+    }
+    return rc;
 }
 
 int do_split(struct store *s, const struct effect *f, struct error *e)
