@@ -49,6 +49,21 @@ uint64_t first_snapshot_time_ms(uint64_t index)
     return index < RESTORED_INDEX_MIN ? 0 : EPOCH_MS + index / INDICES_PER_MS;
 }
 
+#define FIRST_INDEX_RECORD "first-index"
+#define INDEX_TEXT_BYTES   24
+
+static struct span index_text(uint64_t index, char out[INDEX_TEXT_BYTES])
+{
+    (void)snprintf(out, INDEX_TEXT_BYTES, "%llu", (unsigned long long)index);
+    return span_of(out);
+}
+
+bool first_snapshot_is_current(const struct store *s)
+{
+    char text[INDEX_TEXT_BYTES];
+    return span_eq(store_record(s, span_of(FIRST_INDEX_RECORD)), index_text(store_index(s), text));
+}
+
 /* Encodes snapshot metadata whose Raft configuration has this node as the only voter. */
 static int encode_metadata(const struct first_snapshot *o, uint64_t index, struct buf *meta,
                            struct error *e)
@@ -95,14 +110,18 @@ static int next_piece(void *arg, const uint8_t **data, size_t *len, struct error
  * begins the new cluster's history. */
 static int commit_first_entry(struct env *env, struct store *s, uint64_t index, struct error *e)
 {
-    char now[24];
+    char now[24], first[INDEX_TEXT_BYTES];
     (void)snprintf(now, sizeof now, "%llu", (unsigned long long)env->ops->wall_ms(env));
     const struct effect f = { .kind = EFFECT_KV_SET,
                               .id = span_of("\1restored-at"),
                               .text = span_of(now) };
+    const struct effect mark = { .kind = EFFECT_RECORD_SET,
+                                 .id = span_of(FIRST_INDEX_RECORD),
+                                 .text = index_text(index, first) };
     store_group_begin(s, store_time_ms(s), index);
     store_tx_begin(s);
     int rc = store_do(s, &f, e);
+    rc = rc != 0 ? rc : store_do(s, &mark, e);
     if (rc == 0 && store_feature_level(s) >= LEVEL_FEED) {
         rc = store_history_restart(s, leader_number_draw(env), e);
     }

@@ -26,6 +26,9 @@ struct first_snapshot {
 int first_snapshot_write(struct env *env, struct journal *j, const struct first_snapshot *o,
                          uint64_t *index, struct error *e);
 
+/* Returns whether the store is as first_snapshot_write() has left it. */
+bool first_snapshot_is_current(const struct store *s);
+
 /* A restored or recovered cluster starts above this log index, and a founded one at 1. */
 #define RESTORED_INDEX_MIN (UINT64_C(1) << 32)
 
