@@ -79,12 +79,13 @@ object("WebhookTest", "The result of a test message.", {
 
 object("WebhookOrder", "The `data` of a webhook message about an order.", {
     extends = "Order", { "freed?", "Seat[]", "The seats that the order gave up, if it kept others." },
+    { "removed?", "true", "A command has deleted the order, which had ended." },
 })
 
-object("WebhookMissed", "The `data` of a webhook message that warns that earlier messages were dropped.", {
+object("WebhookMissed", "The `data` of a webhook message that says that some changes have no messages.", {
     { "after", "integer", "The log index after which messages are missing." },
     { "index", "integer", "The log index up to which messages are missing." },
-    { "events", "string[]|null", "The events that changed and must be read again. Null means all events." },
+    { "events", "string[]|null", "Null, as any event may have changed. Versions up to 0.8.0 may list some." },
 })
 
 object("WebhookPing", "The `data` of a test message.", { { "webhook", "string", "The webhook's name." } })

@@ -153,7 +153,7 @@ describe("webhooks in a cluster", function()
         local missed
         for _, message in ipairs(list) do missed = message.type == "missed" and message.data or missed end
         assert.truthy(missed, json.encode(list))
-        assert.same({ "1" }, missed.events)
+        assert.equal(json.null, missed.events)
         assert.truthy(missed.after < missed.index)
         assert.same(later, { table.unpack(booked(shop), #booked(shop) - 2) })
     end)

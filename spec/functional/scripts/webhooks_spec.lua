@@ -28,7 +28,7 @@ describe("webhooks", function()
         c:must(1, "set-order", ann, "--metadata", '{"name":"Anne"}')
         -- This metadata looks like the waiting list's, but the order is an ordinary hold.
         local gil = c:must(1, "hold", "1", "gil", "A3", "--metadata", '{"waited_since":1}').order
-        c:must(1, "extend", gil, "--ttl", "15m") -- sends no message
+        c:must(1, "extend", gil, "--ttl", "15m")
         c:must(1, "give", gil, "hal")
         c:must(1, "release", gil)
         c:must(1, "move", ann, "A1", "A3", "A2", "A4")
@@ -49,14 +49,14 @@ describe("webhooks", function()
             summary[i] = ("%s %s"):format(message.type, data.customer or data.status)
         end
         assert.same({ "event.changed open", "order.held ann", "order.booked ann", "order.changed ann",
-            "order.held gil", "order.changed hal", "order.released hal", "order.moved ann", "order.held bob",
-            "order.released bob", "order.cancelled ann", "order.held eve", "event.changed open", "order.held dan",
-            "order.expired dan", "order.served fay" }, summary)
+            "order.held gil", "order.changed gil", "order.changed hal", "order.released hal", "order.moved ann",
+            "order.held bob", "order.released bob", "order.cancelled ann", "order.held eve", "event.changed open",
+            "order.held dan", "order.expired dan", "order.served fay" }, summary)
         assert.same({ name = "Ann" }, list[3].data.metadata)
         assert.same({ name = "Anne" }, list[4].data.metadata)
-        assert.same({ { event = "1", seat = "A3" } }, list[11].data.freed)
-        assert.same({ { event = "1", seat = "A4" } }, list[11].data.seats)
-        assert.equal("Dune", list[13].data.attributes.title)
+        assert.same({ { event = "1", seat = "A3" } }, list[12].data.freed)
+        assert.same({ { event = "1", seat = "A4" } }, list[12].data.seats)
+        assert.equal("Dune", list[14].data.attributes.title)
         for _, request in ipairs(shop.requests) do
             assert.equal("POST", request.method)
             assert.equal("/usher", request.path)
@@ -86,6 +86,41 @@ describe("webhooks", function()
         end
         assert.same({ { "1", "" }, { bob, "A1" }, { ann, "A2 A3" }, { ann, "A3" }, { new, "A2" }, { "1", "" } },
             summary)
+    end)
+
+    it("report added and dropped seats, erasures, blocks and deletions, and a removal once at the end", function()
+        shop = start_shop()
+        c = cluster.new { n = 1, profile = profile(shop.port) }
+        files.write(c.dir .. "/drop.lua", [[return policy { commands = { command { name = "drop",
+            args = { { "order", "order" } }, run = function(tx, req) tx:order_drop(req.order) return {} end } } }]])
+        local status, out, err = c:run("policy", "deploy", c.dir .. "/drop.lua")
+        assert.equal(0, status, out .. err)
+        c:must(1, "add-event", "1", '[{"row":"A","seats":6}]')
+        local ann, bob = c:must(1, "book", "1", "ann", "A1").order, c:must(1, "hold", "1", "bob", "A5", "A6").order
+        c:must(1, "add-seats", ann, "A2")
+        c:must(1, "set-seats", bob, "A6")
+        c:must(1, "release", bob)
+        c:must(1, "forget", "bob")
+        c:must(1, "drop", bob)
+        c:must(1, "block", "1", "A4", "A5")
+        local client = c:connect(1)
+        assert(client:call "multi")
+        assert(client:call("close-event", "1"))
+        assert(client:call("remove-event", "1", "--cancel-orders"))
+        assert(client:call "exec")
+        client:close()
+        local summary = process.wait_for("the removal", 20, function()
+            local lines = {}
+            for i, message in ipairs(taken(shop)) do
+                local data = message.data
+                lines[i] = message.type .. (data.order == bob and " bob" or "") .. (data.removed and " removed" or "")
+                    .. (data.freed and " " .. data.freed[1].seat or "")
+            end
+            return lines[#lines] == "event.changed removed" and lines
+        end)
+        assert.same({ "event.changed", "order.booked", "order.held bob", "order.moved", "order.booked",
+            "order.moved bob", "order.released bob A5", "order.released bob", "order.changed bob",
+            "order.changed bob removed", "event.changed", "order.cancelled", "event.changed removed" }, summary)
     end)
 
     it("report each order whose seats get other labels from a new chart, with the labels of that moment", function()

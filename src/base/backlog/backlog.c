@@ -37,6 +37,7 @@ struct backlog_writer {
      * memory. The whole buffer is discarded once the current log entry has been processed. */
     bool overflowing;
     bool mid_entry; /* True between a log entry's first message and backlog_finish_entry(). */
+    bool discarded; /* backlog_restart() has discarded what the running job writes. */
     bool failing;   /* A write error has been logged. */
     /* `tail` holds the records that are waiting to be written. `batch` holds the records that the
      * background job is writing now. */
@@ -150,8 +151,8 @@ static void job_done(struct env_job *job)
 {
     struct backlog *b = job->arg;
     struct backlog_writer *w = b->writer;
-    bool had_records = w->batch.len > 0;
-    w->busy = false;
+    bool had_records = w->batch.len > 0 && !w->discarded;
+    w->busy = w->discarded = false;
     w->full_id = 0;
     w->oldest = w->remove_end; /* Files with IDs below `oldest` now count as deleted. */
     log_write_state(b);
@@ -319,6 +320,19 @@ void backlog_skip(struct backlog *b, uint64_t index)
     /* Set `mid_entry`, because backlog_finish_entry() would otherwise not start a disk write. */
     b->writer->mid_entry = true;
     backlog_finish_entry(b, index);
+}
+
+void backlog_restart(struct backlog *b, uint64_t index)
+{
+    struct backlog_writer *w = b->writer;
+    b->count = 0; /* The job that starts the next file deletes the older ones. */
+    buf_clear(&w->tail);
+    w->discarded = w->busy;
+    w->lost = false;
+    b->reached = w->kept = w->tail_from = w->last_reach_index = index;
+    memcpy(w->tail_totals, b->totals, sizeof b->totals);
+    record_put_reach(&w->tail, index);
+    next_job(b, /*sync=*/true);
 }
 
 void backlog_drop(struct backlog *b, uint64_t index)

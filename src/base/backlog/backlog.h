@@ -22,6 +22,7 @@
 struct backlog_message {
     uint64_t index;   /* The index of the log entry that caused the message. */
     uint64_t time_ms; /* The time of the log entry, or 0 if the file does not record it. */
+    uint64_t leader;  /* The number of the leader that wrote the entry (store/history.h), or 0. */
     uint32_t number;  /* The message's position among those of its log entry, from 0. */
     /* The store's number of the only event that the message is about, or 0. Versions up to 0.7.0
      * write and read this instead of `topics`. */
@@ -56,6 +57,9 @@ void backlog_finish_entry(struct backlog *b, uint64_t index);
 /* Advances the backlog to log entry `index`. The messages of any skipped log entries are recorded
  * as lost. Does nothing if the backlog has already reached `index`. */
 void backlog_skip(struct backlog *b, uint64_t index);
+/* Discards all messages, which belong to another history, and continues after log entry `index`.
+ * Every reader must cancel its read and start with a new cursor. */
+void backlog_restart(struct backlog *b, uint64_t index);
 /* Removes the files that hold only messages up to log entry `index`. All receivers must have
  * accepted those messages. The newest file is always kept. */
 void backlog_drop(struct backlog *b, uint64_t index);

@@ -54,7 +54,10 @@ void record_put_head(struct buf *b, const struct backlog_file *f)
 
 void record_put_message(struct buf *b, const struct backlog_message *m)
 {
-    size_t at = begin_record(b, RECORD_MESSAGE);
+    size_t at = begin_record(b, m->leader != 0 ? RECORD_LEADERS_MESSAGE : RECORD_MESSAGE);
+    if (m->leader != 0) {
+        buf_put_u64(b, m->leader);
+    }
     buf_put_varint(b, m->index);
     buf_put_varint(b, m->number);
     buf_put_varint(b, m->event);
@@ -95,6 +98,10 @@ static bool read_fields(struct reader *r, struct backlog_entry *out)
             out->totals[i] = reader_left(r) > 0 ? reader_varint(r) : 0;
         }
         return !r->failed;
+    }
+    if (out->record == RECORD_LEADERS_MESSAGE) {
+        out->record = RECORD_MESSAGE;
+        out->message.leader = reader_u64(r);
     }
     out->message.index = reader_varint(r);
     if (out->record == RECORD_MESSAGE) {

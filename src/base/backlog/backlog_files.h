@@ -21,7 +21,10 @@ enum backlog_record {
     RECORD_MESSAGE,
     /* A progress record, which holds a log index, and optionally the time of the next messages and
      * the topics of the next one. All messages up to that log index precede this record. */
-    RECORD_REACH
+    RECORD_REACH,
+    /* Like RECORD_MESSAGE, but it starts with the number of the entry's leader (u64). Only entries
+     * of feature level 9 or higher have one. It is decoded as RECORD_MESSAGE. */
+    RECORD_LEADERS_MESSAGE
 };
 #define RECORD_HEAD_BYTES  12  /* The bytes that a record's length and hash fields occupy. */
 #define RECORD_START_BYTES 160 /* An upper bound for the size of a HEAD record. */

@@ -4,7 +4,10 @@
  *
  * A leader's store may already contain the changes of a few later, uncommitted log entries. A
  * message still shows each order as it was at the committed entry, with the seat labels of that
- * time. */
+ * time.
+ *
+ * A new leader continues the messages by their numbers, so all members must count them alike. The
+ * messages that version 0.8.0 lacks therefore exist only for entries whose leader has a number. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -13,13 +16,19 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/json_find.h"
+#include "net/webhooks/named_set.h"
 #include "net/webhooks/order_acts.h"
 #include "policy/response/response_json.h"
+#include "store/changed_orders.h"
+#include "store/changes.h"
+#include "store/history.h"
 #include "store/ledger/ledger.h"
 
 /* A new leader continues the messages by their numbers, and an older node counts none for the seats
  * that a new chart renames. */
-#define RENAMES_LEVEL 6
+#define RENAMES_LEVEL  6
+/* The transaction in which the leader drops an order after `keep_ended`. */
+#define AGEING_COMMAND "drop-order"
 
 static const char *const words[] = {
 #define X(name, word, type) word,
@@ -68,12 +77,14 @@ struct order_change {
     uint32_t event;   /* The numeric ID of the seats' event, or 0 if they are in several events. */
     bool same_seats;  /* The order's seats did not change. */
     bool renamed;     /* A new chart has changed its seats, and no effect on the order. */
+    bool has_more;    /* It has gained tickets, apart from those that replace others. */
+    bool is_gone;     /* The entry has deleted it. */
     struct buf freed; /* Released seats and standing tickets, as comma-separated JSON objects. */
 };
 
 struct message_builder {
     struct store *store;
-    uint64_t index, time_ms;
+    uint64_t index, time_ms, leader;
     unsigned kinds;
     const char *venue_zone;
     uint32_t number;
@@ -86,6 +97,8 @@ struct message_builder {
     /* The check-ins as length-prefixed JSON objects. Their messages are emitted after the order
      * messages. */
     struct buf check_ins;
+    struct buf blocked; /* The length-prefixed IDs of events with a blocked or unblocked place. */
+    struct named_set named_orders, named_events, dropped_orders;
     struct order_acts acts;
     struct order_change change;
     struct buf body;
@@ -94,7 +107,7 @@ struct message_builder {
     size_t topics_count;
     void (*cb)(void *arg, const struct backlog_message *m);
     void *arg;
-    bool failed;
+    bool is_incomplete; /* The entry has changes that no message describes. */
 };
 
 static void add_topic(struct message_builder *t, struct span event_id)
@@ -115,6 +128,7 @@ static void emit_message(struct message_builder *t, int kind, uint32_t event)
 {
     struct backlog_message m = { .index = t->index,
                                  .time_ms = t->time_ms,
+                                 .leader = t->leader,
                                  .number = t->number,
                                  .event = event,
                                  .topics = t->topics,
@@ -122,7 +136,7 @@ static void emit_message(struct message_builder *t, int kind, uint32_t event)
                                      t->topics_count <= BACKLOG_TOPICS_MAX ? t->topics_count : 0,
                                  .kind = (uint8_t)kind,
                                  .body = buf_span(&t->body) };
-    t->failed = t->failed || t->body.failed;
+    t->is_incomplete = t->is_incomplete || t->body.failed;
     if (!t->body.failed) {
         t->cb(t->arg, &m);
     }
@@ -211,8 +225,21 @@ static void write_order(struct message_builder *t, int kind, const struct order 
         buf_put(b, freed->data, freed->len);
         buf_put_u8(b, ']');
     }
+    if (t->change.is_gone) {
+        buf_put_str(b, ",\"removed\":true");
+    }
     buf_put_str(b, "}}");
-    t->failed = t->failed || freed->failed;
+    t->is_incomplete = t->is_incomplete || freed->failed;
+}
+
+static void emit_order(struct message_builder *t, int kind, const struct order *o)
+{
+    named_set_add(&t->named_orders, order_id(o));
+    if (is_wanted(t, kind)) {
+        write_order(t, kind, o);
+        emit_message(t, kind, t->change.event);
+    }
+    t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
 /* Emits the webhook message for the order whose seat changes have been collected in t->change. Does
@@ -234,11 +261,15 @@ static void flush_order_message(struct message_builder *t)
         return;
     }
     int kind = t->change.same_seats ? MESSAGE_CHANGED : kind_of(t, effect, o);
-    if (is_wanted(t, kind)) {
-        write_order(t, kind, o);
-        emit_message(t, kind, t->change.event);
+    emit_order(t, kind, o);
+    if (kind != MESSAGE_MOVED || t->leader == 0) {
+        return;
     }
-    t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
+    if (t->change.has_more) {
+        emit_order(t, kind_of(t, EFFECT_TAKE, o), o);
+    } else if (t->change.freed.len > 0) {
+        emit_order(t, kind_of(t, EFFECT_FINISH, o), o);
+    }
 }
 
 /* Appends a released seat or standing tickets to a comma-separated list of JSON objects. */
@@ -276,6 +307,7 @@ static void on_change(void *arg, const struct change *c)
         pending->event = event;
         pending->same_seats = c->count == 0;
         pending->renamed = c->renamed;
+        pending->has_more = false;
         buf_clear(&pending->freed);
         t->topics_count = 0;
     }
@@ -284,9 +316,46 @@ static void on_change(void *arg, const struct change *c)
     }
     /* An order whose changes span several events gets the event number 0. */
     pending->event = pending->event == event ? event : 0;
-    if (c->order != NULL && c->count > 0 && c->to == SEAT_FREE && order_live(c->order)) {
-        put_freed(&pending->freed, c);
+    if (c->count == 0 || c->moved) {
+        return;
     }
+    if (c->order == NULL && c->event != NULL) {
+        buf_put_span(&t->blocked, c->event->id);
+    } else if (c->order != NULL && order_live(c->order) && c->to == SEAT_FREE) {
+        put_freed(&pending->freed, c);
+    } else if (c->from == SEAT_FREE) {
+        pending->has_more = true;
+    }
+}
+
+/* Emits order.changed for a changed order that no message has named, such as a reissued one, and
+ * for one that a command has deleted. Like the feed, it leaves out what has aged or been retired.
+ */
+static void emit_unnamed_order(void *arg, const struct order *o, bool gone)
+{
+    struct message_builder *t = arg;
+    const bool is_due = gone ? named_set_has(&t->dropped_orders, order_id(o))
+                             : !named_set_has(&t->named_orders, order_id(o));
+    if (!is_due) {
+        return;
+    }
+    t->change.is_gone = gone;
+    t->topics_count = 0;
+    t->change.event = 0;
+    buf_clear(&t->change.freed);
+    for (uint32_t i = 0; i < o->places_count; i++) {
+        const struct event *ev = store_event_number(t->store, o->places[i].event);
+        if (ev != NULL) {
+            add_topic(t, ev->id);
+        }
+    }
+    emit_order(t, MESSAGE_CHANGED, o);
+}
+
+static void emit_unnamed_orders(void *arg)
+{
+    struct message_builder *t = arg;
+    store_changed_orders(t->store, emit_unnamed_order, t);
 }
 
 /* ---- Payments and refunds -------------------------------------------------------------------- */
@@ -304,7 +373,11 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
                                                   : -1;
     /* Skip a backdated entry, whose payment time (`time_ms`) differs from the time at which it was
      * written to the ledger (`recorded_ms`). */
-    if (kind >= 0 && is_wanted(t, kind) && entry.time_ms == entry.recorded_ms) {
+    const bool has_message = kind >= 0 && entry.time_ms == entry.recorded_ms;
+    if (has_message) {
+        named_set_add(&t->named_orders, entry.order);
+    }
+    if (has_message && is_wanted(t, kind)) {
         buf_clear(&t->body);
         put_head(&t->body, types[kind], t->time_ms);
         render_ledger_entry(&t->body, t->store, serial);
@@ -316,11 +389,13 @@ static void emit_ledger_entry(struct message_builder *t, uint32_t serial)
 
 /* ---- Events ---------------------------------------------------------------------------------- */
 
-/* Emits an event.changed message for an event that was created, changed or removed. */
-static void emit_event(struct message_builder *t, struct span id)
+/* Emits an event.changed message for an event that was created, changed or removed. If the entry
+ * removes the event, only the message for which `is_removal` is true is sent. */
+static void emit_event(struct message_builder *t, struct span id, bool is_removal)
 {
-    const struct event *ev = store_event(t->store, id);
-    if (is_wanted(t, MESSAGE_EVENT)) {
+    const struct event *ev = store_event_after_entry(t->store, id);
+    named_set_add(&t->named_events, id);
+    if (is_wanted(t, MESSAGE_EVENT) && (ev != NULL || is_removal)) {
         buf_clear(&t->body);
         put_head(&t->body, types[MESSAGE_EVENT], t->time_ms);
         if (ev != NULL) {
@@ -338,11 +413,27 @@ static void emit_event(struct message_builder *t, struct span id)
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
+/* Blocks change an event's counts, and no order's message tells of them. */
+static void emit_blocked_events(struct message_builder *t)
+{
+    struct reader r;
+    reader_init(&r, t->blocked.data, t->blocked.len);
+    while (reader_left(&r) > 0 && !r.failed) {
+        const struct span id = reader_bytes(&r);
+        if (!named_set_has(&t->named_events, id)) {
+            emit_event(t, id, /*is_removal=*/false);
+        }
+    }
+}
+
 /* Emits a ticket.admitted message. `data` is the JSON that
  * the transaction has written to the log for the check-in. */
 static void emit_check_in(struct message_builder *t, struct span data)
 {
-    char id[ID_BYTES_MAX + 1] = "";
+    char id[ID_BYTES_MAX + 1] = "", order[ID_BYTES_MAX + 1];
+    if (json_find_string(data, "order", order, sizeof order)) {
+        named_set_add(&t->named_orders, span_of(order));
+    }
     if (is_wanted(t, MESSAGE_ADMITTED)) {
         (void)json_find_string(data, "event", id, sizeof id);
         buf_clear(&t->body);
@@ -354,22 +445,42 @@ static void emit_check_in(struct message_builder *t, struct span data)
     t->number++; /* Advance the message sequence number, even if no webhook wanted this message. */
 }
 
+/* Returns by how much an effect changes the number of orders and payments that its transaction has
+ * copied from another cluster. They get no messages, which would repeat that cluster's. The undo of
+ * a removal copies an order too, but then reinstates it. */
+static int count_copied(const struct effect *f)
+{
+    switch (f->kind) {
+    case EFFECT_LEDGER_COPY: return 1;
+    case EFFECT_ORDER_PUT: return f->like_new ? -1 : 1;
+    case EFFECT_REINSTATE: return -1;
+    default: return 0;
+    }
+}
+
 /* Decodes one transaction's effects, which are the state changes recorded in the log. It emits a
  * message immediately for each created or changed event. It records removed events, waiting list
  * offers, check-ins and changes to orders in `t`, for messages that are emitted later. */
-static void read_effects(struct message_builder *t, struct span effects, struct buf *scratch)
+static void read_effects(struct message_builder *t, const struct entry_tx *tx, struct buf *scratch)
 {
     struct reader r;
     struct effect f;
     struct error e;
+    int64_t copied = 0;
     acts_begin(&t->acts);
-    reader_init(&r, effects.data, effects.len);
+    reader_init(&r, tx->effects.data, tx->effects.len);
     while (reader_left(&r) > 0 && effect_decode(&r, &f, scratch, &e) == 0) {
+        copied += count_copied(&f);
         switch (f.kind) {
         case EFFECT_EVENT_PUT:
         case EFFECT_EVENT_SET:
-        case EFFECT_EVENT_RECHART: emit_event(t, f.id); break;
+        case EFFECT_EVENT_RECHART: emit_event(t, f.id, /*is_removal=*/false); break;
         case EFFECT_EVENT_REMOVE: buf_put_span(&t->removed, f.id); break;
+        case EFFECT_ORDER_DROP:
+            if (!span_is(tx->command, AGEING_COMMAND)) {
+                named_set_add(&t->dropped_orders, f.id);
+            }
+            break;
         case EFFECT_EMIT:
             /* Policy code emits "wait" for a waiting list offer, and "usher:admitted" for a
              * check-in. */
@@ -382,6 +493,7 @@ static void read_effects(struct message_builder *t, struct span effects, struct 
         default: acts_put(&t->acts, &f);
         }
     }
+    t->is_incomplete = t->is_incomplete || copied > 0;
 }
 
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
@@ -400,9 +512,10 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
         return true; /* This log entry has no transactions for the store. */
     }
     t.time_ms = head.time_ms;
+    t.leader = store_history_leader(s, index);
     t.ledger_first = ledger_committing(s, &t.ledger_count);
     for (uint32_t i = 0; i < head.transactions && entry_next(&r, &tx, &e) == 0; i++) {
-        read_effects(&t, tx.effects, &scratch);
+        read_effects(&t, &tx, &scratch);
     }
     store_order_changes(s, on_change, &t);
     flush_order_message(&t);
@@ -413,46 +526,35 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     for (uint32_t i = 0; i < t.ledger_count; i++) {
         emit_ledger_entry(&t, t.ledger_first + i);
     }
+    if (t.leader != 0) {
+        store_with_charts_after_entry(s, emit_unnamed_orders, &t);
+        emit_blocked_events(&t);
+    }
     reader_init(&r, t.removed.data, t.removed.len);
     while (reader_left(&r) > 0) {
-        emit_event(&t, reader_bytes(&r));
+        emit_event(&t, reader_bytes(&r), /*is_removal=*/true);
     }
     bool acts_complete = acts_free(&t.acts);
-    t.failed = t.failed || t.removed.failed || t.offers.failed || t.check_ins.failed ||
-               scratch.failed || !acts_complete;
+    const bool failed = t.removed.failed || t.offers.failed || t.check_ins.failed ||
+                        t.blocked.failed || scratch.failed || !acts_complete;
+    named_set_free(&t.named_orders);
+    named_set_free(&t.named_events);
+    named_set_free(&t.dropped_orders);
+    buf_free(&t.blocked);
     buf_free(&t.removed);
     buf_free(&t.offers);
     buf_free(&t.check_ins);
     buf_free(&scratch);
     buf_free(&t.body);
     buf_free(&t.change.freed);
-    return !t.failed;
+    return !failed && !t.is_incomplete;
 }
 
 void message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index)
 {
-    size_t changed = 0;
-    struct buf events = BUF_INIT;
-    buf_put_u8(&events, '[');
-    for (const struct event *ev = NULL; (ev = store_event_next(s, ev)) != NULL;) {
-        if (ev->index > after && changed++ < MISSED_EVENTS_MAX) {
-            json_put_comma(&events);
-            json_put_string(&events, ev->id);
-        }
-    }
-    buf_put_u8(&events, ']');
     put_head(b, "missed", store_time_ms(s));
     buf_put_u8(b, '{');
     json_field_int(b, "after", (int64_t)after);
     json_field_int(b, "index", (int64_t)index);
-    json_put_key(b, "events");
-    /* null tells the receiver to reload all events. If none has changed, the gap may still have a
-     * payment, a check-in or the removal of an event. */
-    if (changed == 0 || changed > MISSED_EVENTS_MAX || events.failed) {
-        buf_put_str(b, "null");
-    } else {
-        buf_put(b, events.data, events.len);
-    }
-    buf_put_str(b, "}}");
-    buf_free(&events);
+    buf_put_str(b, ",\"events\":null}}");
 }

@@ -47,14 +47,14 @@ uint32_t message_topic(struct span event_id);
  * in the bit mask `kinds`. Like store_changes(), it must be called while the entry is being
  * committed. A message is valid only during its callback. Its `number` also counts those of other
  * kinds. `venue_zone` is the time zone for events that do not specify one, or NULL. Returns false
- * if messages are missing for lack of memory. The messages come in this order: changed events,
- * orders, check-ins, payments and refunds, removed events. */
+ * if the entry must be followed by a gap, because it has changes that `carry-over` has copied, or
+ * memory has run out. The messages come in this order: changed events, orders, check-ins, payments
+ * and refunds, other changed orders, events with blocks, removed events. */
 bool change_messages(struct store *s, uint64_t index, struct span entry, unsigned kinds,
                      const char *venue_zone, void (*cb)(void *arg, const struct backlog_message *m),
                      void *arg);
-/* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":["1"]}}, which reports that
- * the messages between the log entries `after` and `index` are lost. The receiver should reload the
- * listed events, or all events if `events` is null. */
+/* Appends {"type":"missed",...,"data":{"after":41,"index":90,"events":null}}, which reports that
+ * the messages between the log entries `after` and `index` are lost. */
 void message_put_missed(struct buf *b, const struct store *s, uint64_t after, uint64_t index);
 
 #endif

@@ -21,6 +21,7 @@
 #include "net/webhooks/message_redact.h"
 #include "net/webhooks/send_ahead.h"
 #include "net/webhooks/webhook_signature.h"
+#include "store/history.h"
 
 /* After this many consecutive failures the receiver is considered down. */
 #define FAILS_MAX 3
@@ -137,6 +138,7 @@ static void offer_missed(struct webhook *w, const struct backlog_message *gap)
     message_put_missed(&body, store, gap->gap_first - 1, gap->index);
     offer(w, &(struct backlog_message){ .index = gap->index,
                                         .gap_first = gap->gap_first,
+                                        .leader = store_history_leader(store, gap->index),
                                         .number = MISSED,
                                         .time_ms = store_time_ms(store),
                                         .body = body.failed ? span_of(without_details)
@@ -334,14 +336,15 @@ static void on_reply(void *arg, const struct http_reply *r)
     resume_sending(w);
 }
 
-/* Writes a message's ID, which is the same for every delivery attempt and on every node. */
+/* Writes a message's ID, which is the same for every delivery attempt and on every node. A cluster
+ * that was put back uses its log indices again, but under another leader's number. */
 static void format_message_id(const struct webhook_post *p, char *out, size_t cap)
 {
-    unsigned long long cluster = p->webhook->cluster_id, index = p->m.index;
+    unsigned long long origin = p->webhook->cluster_id ^ p->m.leader, index = p->m.index;
     if (p->m.number == MISSED) {
-        (void)snprintf(out, cap, "msg_%016llx_%llu_missed", cluster, index);
+        (void)snprintf(out, cap, "msg_%016llx_%llu_missed", origin, index);
     } else {
-        (void)snprintf(out, cap, "msg_%016llx_%llu_%u", cluster, index, p->m.number);
+        (void)snprintf(out, cap, "msg_%016llx_%llu_%u", origin, index, p->m.number);
     }
 }
 
@@ -491,6 +494,15 @@ void webhook_begin(struct webhook *w, uint64_t index, struct span ahead)
     w->first_attempts = w->retries = (struct attempt_brake){ 0 };
     send_ahead_read(&w->ahead, ahead);
     resume_sending(w);
+}
+
+void webhook_begin_with_gap(struct webhook *w, uint64_t after)
+{
+    const uint64_t index = backlog_cursor_index(&w->cursor);
+    if (after < index) {
+        offer_missed(w, &(struct backlog_message){ .index = index, .gap_first = after + 1 });
+        resume_sending(w);
+    }
 }
 
 void webhook_end(struct webhook *w)

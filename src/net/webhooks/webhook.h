@@ -34,6 +34,9 @@ unsigned webhook_kinds(const struct webhook *w);
 /* Starts sending, beginning with the messages of the log entries after log index `index`. Discards
  * any earlier delivery state. `ahead` is empty, or from webhook_put_ahead(). */
 void webhook_begin(struct webhook *w, uint64_t index, struct span ahead);
+/* Tells the receiver that it gets no messages of the log entries after `after`, up to the index of
+ * webhook_begin(). Call it right after that function. */
+void webhook_begin_with_gap(struct webhook *w, uint64_t after);
 /* Appends, as JSON, which messages after `delivered` have been delivered too. */
 void webhook_put_ahead(const struct webhook *w, struct buf *out);
 /* Starts no attempt until webhook_retry(), as after a 410. The messages keep waiting. */

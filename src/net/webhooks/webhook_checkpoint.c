@@ -3,6 +3,8 @@
 #define LOG_MODULE "webhooks"
 #include "net/webhooks/webhook_checkpoint.h"
 
+#include <string.h>
+
 #include "base/json.h"
 #include "base/json_find.h"
 #include "base/limits.h"
@@ -43,6 +45,38 @@ bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint 
     out->lacking = read_member(json, "lacking") != 0;
     (void)json_find(json, "ahead", &out->ahead);
     return true;
+}
+
+struct left_checkpoints {
+    const struct config_outgoing *config;
+    uint64_t lowest;
+};
+
+static bool consider_left(void *arg, const struct kv *kv)
+{
+    struct left_checkpoints *left = arg;
+    const size_t skipped = strlen(WEBHOOK_KEY_PREFIX);
+    const struct span name = span_make(kv->key.data + skipped, kv->key.len - skipped);
+    struct span state;
+    for (size_t i = 0; i < left->config->webhooks_count; i++) {
+        if (span_is(name, left->config->webhooks[i].name)) {
+            return true;
+        }
+    }
+    /* A user may have chosen such a key too. */
+    const int64_t index = json_find_int(kv->value, "index", -1);
+    if (index >= 0 && json_find(kv->value, "state", &state) && (uint64_t)index < left->lowest) {
+        left->lowest = (uint64_t)index;
+    }
+    return true;
+}
+
+uint64_t checkpoint_lowest_left(const struct webhooks_options *o)
+{
+    struct left_checkpoints left = { o->config, UINT64_MAX };
+    store_keys(cluster_store(o->cluster), span_of(WEBHOOK_KEY_PREFIX), SPAN_EMPTY, consider_left,
+               &left);
+    return left.lowest;
 }
 
 uint64_t checkpoint_read_retry(const struct tracked_webhook *x)

@@ -6,6 +6,7 @@
 #include "net/webhooks/webhook.h"
 #include "net/webhooks/webhooks.h"
 
+#define WEBHOOK_KEY_PREFIX    "webhooks/"
 #define WEBHOOK_KEY_BYTES_MAX 80
 
 struct webhook_checkpoint {
@@ -49,6 +50,9 @@ struct tracked_webhook {
 
 /* Reads the stored checkpoint. Returns false if there is none. */
 bool checkpoint_read(const struct tracked_webhook *x, struct webhook_checkpoint *out);
+/* Returns the lowest index in the checkpoints of the webhooks that the profile no longer has, or
+ * UINT64_MAX if there is none. */
+uint64_t checkpoint_lowest_left(const struct webhooks_options *o);
 /* Returns the time of the last `webhooks --retry`, from the key `webhooks/NAME/retry`, or 0. */
 uint64_t checkpoint_read_retry(const struct tracked_webhook *x);
 /* Records the current progress and time as the baseline for the next checkpoint. Call it when this

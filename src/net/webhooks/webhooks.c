@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/recovery/first_snapshot.h"
 #include "net/webhooks/change_messages.h"
 #include "net/webhooks/message_redact.h"
 #include "net/webhooks/webhook_checkpoint.h"
@@ -33,6 +34,7 @@ struct webhooks {
     int role;
     /* A webhook that has no saved progress starts with the messages after this log index. */
     uint64_t first;
+    bool is_restored; /* The node has started with the first state of a restored cluster. */
     struct env_timer *timer;
     bool stopped;
 };
@@ -59,6 +61,10 @@ static void start_from_checkpoint(struct webhooks *w, struct tracked_webhook *x)
     webhook_begin(x->webhook, checkpoint.index, checkpoint.ahead);
     if (x->ended) {
         webhook_suspend(x->webhook);
+    }
+    if (!x->has_checkpoint) {
+        /* The receiver may know what a restore has taken back, or have had another name. */
+        webhook_begin_with_gap(x->webhook, w->is_restored ? 0 : checkpoint_lowest_left(&w->o));
     }
     checkpoint_begin(x);
 }
@@ -167,7 +173,7 @@ static void on_grown(void *arg)
 
 static void on_message(void *arg, const struct backlog_message *m) { backlog_put(arg, m); }
 
-/* If the entry's messages cannot all be built, the backlog records that they were lost. */
+/* If the entry's messages do not describe all of its changes, the backlog records a gap. */
 void webhooks_committed(struct webhooks *w, uint64_t index, struct span entry)
 {
     if (!backlog_needs_entry(w->backlog, index)) {
@@ -274,8 +280,8 @@ static int add_webhook(struct webhooks *w, const struct config_webhook *config, 
                                              .cluster = w->o.cluster };
     x->o = &w->o;
     x->config = config;
-    (void)snprintf(x->key, sizeof x->key, "webhooks/%s", config->name);
-    (void)snprintf(x->retry_key, sizeof x->retry_key, "webhooks/%s/retry", config->name);
+    (void)snprintf(x->key, sizeof x->key, WEBHOOK_KEY_PREFIX "%s", config->name);
+    (void)snprintf(x->retry_key, sizeof x->retry_key, WEBHOOK_KEY_PREFIX "%s/retry", config->name);
     x->webhook = webhook_new(&options);
     if (x->webhook == NULL) {
         return error_set(e, ERR_NOMEM, "out of memory");
@@ -291,6 +297,7 @@ static int set_up(struct webhooks *w, struct error *e)
     struct cluster_status st;
     cluster_status(w->o.cluster, &st);
     w->first = st.last; /* A new webhook starts after the last entry that is now in the log. */
+    w->is_restored = first_snapshot_is_current(store_of(w));
     w->timer = w->o.env->ops->timer_new(w->o.env, on_tick, w);
     w->list = mem_zalloc(config->webhooks_count * sizeof *w->list);
     if (w->timer == NULL || w->list == NULL) {

@@ -5,7 +5,8 @@
  * progress, so the latest messages may be delivered twice with the same ID.
  *
  * A webhook that is added to the profile receives no past changes. Its messages begin when the
- * nodes start with the new profile. */
+ * nodes start with the new profile. It first gets `missed` if it may not be new: after a restore,
+ * or if the state has the progress of a webhook that the profile lacks. */
 #ifndef USHER_NET_WEBHOOKS_H
 #define USHER_NET_WEBHOOKS_H
 

@@ -35,7 +35,7 @@ end
 local function lost_messages(webhook)
     if not (webhook.here or webhook.noted or {}).missed_at then return nil end
     return { check = "webhooks", status = "warn", text = webhook.webhook .. " has lost messages",
-        advice = ("let its receiver read the current state; `webhooks --retry %s` ends this warning")
+        advice = ("let its receiver read the feed; `webhooks --retry %s` ends this warning")
             :format(webhook.webhook) }
 end
 
