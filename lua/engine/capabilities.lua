@@ -14,6 +14,7 @@ local LEVELS = {
     copied_undos = 8, -- An older node cannot read a copied ledger entry that names what it undoes.
     cluster_proof = 6, -- An older node does not respond to /page/proof/.
     cluster_reload = 7, -- An older node would not take part in `scripts reload --cluster`.
+    cleared_commits = 9, -- The option --cleared of `reload-step`.
     code_categories = 6, -- An older leader would accept such a code for every seat.
     corrected_methods = 7, -- An older node would take the first of the two entries for a real refund.
     credited_uses = 6, -- An older leader would undo a call-off without charging a cancelled pass for its uses again.

@@ -6,7 +6,7 @@
 --- processed, and skips those with a lower `index`, or with the same `index` and no higher `number`.
 ---
 --- A line with `removed` ends all seats of its event. A line with `missed` or `restored` has no `number`, and tells the
---- reader to read the current state, because changes are missing. The file contains no customer IDs.
+--- reader to read the feed, because changes are missing. The file contains no customer IDs.
 usher "0.8"
 
 local PIECE_BYTES = 1 << 20 -- The most that `append` takes.

@@ -34,7 +34,7 @@ object("Script", "A node script. Only `script`, `state`, `hooks` and `last_error
     { "memory?", "integer", "The memory that it uses, in bytes." },
     { "loaded?", "time", "When it was loaded." },
     { "errors?", "integer", "The number of errors since then." },
-    { "gap?", "CommitGap", "The latest entries that its `commit` handlers could not get, until the next reload." },
+    { "gap?", "CommitGap", "The entries that its `commit` handlers could not get since the last reload." },
     { "last_error?", "string", "The most recent error." },
 })
 

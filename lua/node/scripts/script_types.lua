@@ -63,7 +63,7 @@ function usher.each(name, arguments) end
 --- | `start` | This node starts serving. | `address`, `profile`, `version` |
 --- | `stop` | This node is stopping. Handlers have 1.5 seconds. | None |
 --- | `snapshot` | This node has written a snapshot. | `index`, `log_bytes` |
---- | `restore` | A snapshot has replaced the state, so `commit` did not run for entries up to `index`. | `index` |
+--- | `restore` | `commit` has a gap that ends at `index`, as after a snapshot or a restore. | `index` |
 --- | `policy` | The node starts, or another policy becomes active. | `version`, `previous`, `hash`, `author`, `time` |
 ---
 ---     on("leader", function(event) log.info("the leader is", event.leader) end)
@@ -152,8 +152,12 @@ function check(name, f) end
 ---@field time integer The entry's time.
 ---@field transactions Transaction[] The commands in the entry.
 ---@field changes Change[] The seats and standing tickets that changed.
+---@field orders string[] The IDs of the orders that it has changed in any way.
+---@field removed_orders? string[] The IDs of the orders that it has deleted.
+---@field events string[] The IDs of the events that it has added or whose settings it has changed. One may be repeated.
 ---@field removed_events? string[] The IDs of the events that it has removed. `changes` does not free their seats.
----@field missed? integer How many earlier entries the node no longer had, for example after a snapshot.
+---@field missed? integer There is a gap of up to so many earlier entries, which the node no longer had or for which
+--- the handler failed.
 
 --- One command in a committed log entry.
 ---@class Transaction
@@ -174,7 +178,8 @@ function check(name, f) end
 ---@field to "free"|"held"|"booked"|"blocked" The new status.
 ---@field order? string The order's ID.
 ---@field customer? string The customer's ID.
----@field reason? string `released`, `cancelled`, `expired`, `moved`, or the reason given for a block.
+---@field reason? string `released`, `cancelled`, `expired`, the reason given for a block, or `moved`. A move, a swap or
+--- a split has that reason both where it frees tickets and where it takes them.
 
 -- ---- Defining commands ----
 

@@ -3,11 +3,17 @@
 #define USHER_SCRIPT_COMMIT_CURSORS_H
 
 #include "script/hooks/commit_feed.h"
+#include "script/hooks/commit_losses.h"
+
+/* A log entry that changed the store, and the number of its leader (store/history.h). */
+struct history_point {
+    uint64_t leader, index;
+};
 
 /* It starts zeroed. The functions abort if memory runs out. */
 struct commit_cursors {
     struct commit_cursor *first;
-    struct commit_gap *gaps;
+    struct commit_loss *losses;
     struct commit_feed feed;
     struct buf saved;      /* What the file has. */
     uint64_t saved_lowest; /* The lowest cursor in it. */
@@ -15,13 +21,23 @@ struct commit_cursors {
     /* The newest such entry with a payload, now and at the previous save. A handler that keeps up
      * has finished the latter. */
     uint64_t newest_mine, overdue_mine;
+    /* The newest entry that the cursors have seen, which ties them to a history. While
+     * `is_unchecked`, it is the one from the file, and the node has not applied it again yet. */
+    struct history_point point;
+    bool is_unchecked;
+    bool is_restored;      /* The scripts see a restored cluster for the first time. */
+    uint64_t last_at_open; /* The end of the log when the node started. */
+    /* During a reload, what the handlers without a successor leave to the new scripts: the entries
+     * after `left_after` unless `has_left` is false, and the sum of their `unhandled`. */
+    bool has_left;
+    uint64_t left_after, left_unhandled;
 };
 
 /* Notes, before commit_cursors_open(), that a script has failed to load. */
 void commit_cursors_wait_for(struct commit_cursors *all, const char *path);
 /* Reads the saved cursors, and starts to feed the handlers. The state is at `applied`, and a script
- * without a cursor starts after `last_index`. Returns the highest cursor, or `last_index` if there
- * is none. It blocks, so call it only at startup. */
+ * without a cursor starts after `last_index`. Returns the highest cursor, `last_index` if there is
+ * none, or 0 if they are of another history. It blocks, so call it only at startup. */
 uint64_t commit_cursors_open(struct commit_cursors *all, struct scripts *s, uint64_t applied,
                              uint64_t last_index);
 void commit_cursors_free(struct commit_cursors *all);
@@ -38,14 +54,19 @@ void commit_cursors_reloaded(struct commit_cursors *all, uint64_t index);
 
 /* Returns whether a script can need the payload of an entry, now or later. */
 bool commit_cursors_want(const struct commit_cursors *all, bool mine);
+/* Call it for each entry that changes the store, before commit_cursors_put(). Returns true if the
+ * entry shows that the saved cursors belong to another history. The handlers then get a gap. */
+bool commit_cursors_follow(struct commit_cursors *all, uint64_t index);
+/* Like that, for a snapshot that has replaced the entries up to `index`. */
+bool commit_cursors_install(struct commit_cursors *all, uint64_t index);
 /* Has the contract of commit_feed_put(). */
 void commit_cursors_put(struct commit_cursors *all, uint64_t index, struct hook_payload *p,
                         bool mine);
-/* Has the contract of commit_feed_skip(). `is_announced` says that the caller fires `restore`. */
-void commit_cursors_skip(struct commit_cursors *all, uint64_t index, bool is_announced);
-/* Returns whether a script has had a gap since the last reload, and sets the range of the latest:
- * the entries after *after, up to *index. */
-bool commit_cursors_gap(const struct commit_cursors *all, const char *path, uint64_t *after,
-                        uint64_t *index);
+/* Has the contract of commit_feed_skip(). */
+void commit_cursors_skip(struct commit_cursors *all, uint64_t index);
+/* Returns whether the script gets `restore` when its `commit` handlers come to a gap. */
+bool commit_cursors_tell_gaps(const struct vm *vm);
+/* Counts the event of a failed call as lost, if it is a commit or stands for some. */
+void commit_cursors_note_failure(struct commit_cursors *all, struct handler *h);
 
 #endif

@@ -144,12 +144,14 @@ void commit_reader_continue(struct handler *h)
     } else if (h->queued < HOOK_QUEUE_MAX / 2 && h->queued_bytes < HOOK_QUEUE_BYTES_MAX / 2) {
         read_more(r);
     }
+    handlers_resume(h->vm);
 }
 
-void commit_reader_start(struct commit_feed *f, struct handler *h, uint64_t after)
+void commit_reader_start(struct commit_feed *f, struct handler *h, uint64_t after, uint64_t gap_end)
 {
     struct commit_reader *r = mem_must_alloc(sizeof *r);
     *r = (struct commit_reader){ .next = f->readers, .feed = f, .handler = h, .offered = after };
+    r->gap_end = gap_end > after ? gap_end : 0;
     f->readers = h->reader = r;
     commit_feed_keep(f);
     fall_behind(r);
@@ -299,6 +301,23 @@ void commit_feed_skip(struct commit_feed *f, uint64_t index)
             fall_behind(r);
             r->gap_end = index;
         }
+    }
+    continue_all(f);
+}
+
+void commit_feed_restart(struct commit_feed *f, uint64_t index)
+{
+    f->applied = f->newest = index;
+    for (struct commit_reader *r = f->readers; r != NULL; r = r->next) {
+        backlog_cancel_read(r->reading);
+        r->reading = NULL;
+        r->offered = lesser(r->offered, index - 1);
+        r->missed_after = lesser(r->missed_after, r->offered);
+        r->gap_end = index;
+        fall_behind(r);
+    }
+    if (f->backlog != NULL) {
+        backlog_restart(f->backlog, index);
     }
     continue_all(f);
 }

@@ -33,14 +33,19 @@ void commit_feed_keep(struct commit_feed *f);
 void commit_feed_put(struct commit_feed *f, uint64_t index, struct hook_payload *p, bool mine);
 /* Notes that the entries up to `index` have no payload, as after a snapshot has replaced them. */
 void commit_feed_skip(struct commit_feed *f, uint64_t index);
+/* Starts again after the entry `index`, because what the handlers got belongs to another history.
+ * Each of them comes to a gap that ends there. */
+void commit_feed_restart(struct commit_feed *f, uint64_t index);
 /* Syncs the files, and deletes those that no handler needs and that end by `finished`. Call it once
  * a second. */
 void commit_feed_tick(struct commit_feed *f, uint64_t finished);
 /* Does one step of removing the payloads up to `index` from the disk. Returns true when done. */
 bool commit_feed_purge(struct commit_feed *f, uint64_t index);
 
-/* Gives a handler the commits after the log index `after`. */
-void commit_reader_start(struct commit_feed *f, struct handler *h, uint64_t after);
+/* Gives a handler the commits after the log index `after`. Those up to `gap_end`, which may be 0,
+ * are a gap. */
+void commit_reader_start(struct commit_feed *f, struct handler *h, uint64_t after,
+                         uint64_t gap_end);
 /* Refills the handler's queue if necessary. Call it when the handler has finished an event. */
 void commit_reader_continue(struct handler *h);
 /* Returns the index up to which the handler has finished every entry, or been told of its loss. */

@@ -201,6 +201,26 @@ static struct hook_payload *build_payload(struct scripts *s, uint64_t index, uin
     return p;
 }
 
+/* Fires `restore` for all listeners that do not get it in order with their commits. */
+static void announce_restore(struct scripts *s, uint64_t index)
+{
+    char json[48];
+    (void)snprintf(json, sizeof json, "{\"index\":%llu}", (unsigned long long)index);
+    if (tap_wants(s, "restore")) {
+        s->hooks->tap.event(s->hooks->tap.arg, "restore", span_of(json));
+    }
+    struct hook_payload *p = hook_payload_new(span_of(json), index);
+    for (struct vm *vm = s->vms; vm != NULL && p != NULL; vm = vm->next) {
+        const bool is_told = vm->retired || vm->loading || commit_cursors_tell_gaps(vm);
+        for (struct handler *h = vm->handlers; h != NULL && !is_told; h = h->next) {
+            if (handler_matches(audience_of_event(s), h, "restore")) {
+                handler_enqueue(h, p);
+            }
+        }
+    }
+    hook_payload_unref(p);
+}
+
 void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct span entry,
                        bool mine)
 {
@@ -212,6 +232,10 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
+    if (entry.len > 0 && commit_cursors_follow(&x->cursors, index)) {
+        x->seen = index - 1;
+        announce_restore(s, index - 1);
+    }
     /* An empty log entry contains no command, so it fires no hook. */
     const bool is_for_tap = entry.len > 0 && index > x->seen && tap_wants(s, "commit");
     const bool is_for_scripts = entry.len > 0 && commit_cursors_want(&x->cursors, mine);
@@ -222,7 +246,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
     }
     x->seen = index > x->seen ? index : x->seen;
     if (is_for_scripts && p == NULL) {
-        commit_cursors_skip(&x->cursors, index, /*is_announced=*/false);
+        commit_cursors_skip(&x->cursors, index);
     } else {
         commit_cursors_put(&x->cursors, index, is_for_scripts ? p : NULL, mine);
     }
@@ -234,32 +258,86 @@ bool scripts_purge(struct scripts *s, uint64_t index)
     return commit_feed_purge(&s->hooks->cursors.feed, index);
 }
 
+/* ---- Problems ---- */
+
+static bool is_looping(const struct handler *h)
+{
+    struct env *env = h->vm->scripts->env;
+    return !h->vm->retired && trigger_loop_is_running(&h->loop, env->ops->mono_ms(env));
+}
+
 uint64_t scripts_commit_flags(const struct scripts *s)
 {
-    uint64_t flags = 0, after, index;
+    uint64_t flags = s->hooks->cursors.losses != NULL ? COMMITS_MISSED : 0;
     for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        flags |= vm->kind == VM_SCRIPT && !vm->retired && vm->errors > 0 ? SCRIPT_FAILED : 0;
         for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
-            if (h->reader != NULL) {
-                flags |= commit_reader_is_late(h) ? COMMITS_LATE : 0;
-                flags |= commit_cursors_gap(&s->hooks->cursors, vm->name, &after, &index)
-                             ? COMMITS_MISSED
-                             : 0;
-            }
+            flags |= h->reader != NULL && commit_reader_is_late(h) ? COMMITS_LATE : 0;
+            flags |= is_looping(h) ? HANDLER_LOOPS : 0;
         }
     }
     return flags;
 }
 
+static void push_range(lua_State *L, const struct commit_loss *loss)
+{
+    lua_newtable(L);
+    fields_set_integer(L, "first", (lua_Integer)loss->after + 1);
+    fields_set_integer(L, "last", (lua_Integer)loss->index);
+}
+
 void hooks_set_gap(lua_State *L, const struct vm *vm)
 {
-    uint64_t after, index;
-    if (commit_cursors_gap(&vm->scripts->hooks->cursors, vm->name, &after, &index)) {
-        lua_createtable(L, 0, 2);
-        fields_set_integer(L, "first", (lua_Integer)after + 1);
-        fields_set_integer(L, "last", (lua_Integer)index);
+    const struct commit_loss *gap =
+        losses_find(vm->scripts->hooks->cursors.losses, LOSS_GAP, span_of(vm->name));
+    if (gap != NULL) {
+        push_range(L, gap);
         lua_setfield(L, -2, "gap");
     }
 }
+
+static void add_problem(lua_State *L, const char *kind, const char *script)
+{
+    fields_set_string(L, "kind", kind);
+    fields_set_string(L, "script", script);
+    lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+}
+
+int node_handler_problems(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    lua_newtable(L);
+    for (const struct commit_loss *loss = s->hooks->cursors.losses; loss != NULL;
+         loss = loss->next) {
+        push_range(L, loss);
+        add_problem(L, loss_kind_name(loss->kind), loss->path);
+    }
+    for (const struct vm *vm = s->vms; vm != NULL; vm = vm->next) {
+        for (const struct handler *h = vm->handlers; h != NULL; h = h->next) {
+            if (is_looping(h)) {
+                lua_newtable(L);
+                fields_set_string(L, "at", h->where);
+                fields_set_string(L, "job", h->job);
+                fields_set_integer(L, "calls", (lua_Integer)h->loop.calls);
+                add_problem(L, "loop", vm->name);
+            }
+        }
+    }
+    return 1;
+}
+
+int node_clear_lost_commits(lua_State *L)
+{
+    losses_clear(&script_vm(L)->scripts->hooks->cursors.losses, (uint64_t)luaL_checkinteger(L, 1));
+    return 0;
+}
+
+void hooks_note_failed_call(struct handler *h)
+{
+    commit_cursors_note_failure(&h->vm->scripts->hooks->cursors, h);
+}
+
+/* ---- Reloads ---- */
 
 void hooks_move(struct vm *old, struct vm *new_vm)
 {
@@ -315,7 +393,6 @@ void scripts_job_frame(struct scripts *s, const char *address, struct span body)
 
 void scripts_restored(struct scripts *s, const struct store *store)
 {
-    struct buf json = BUF_INIT;
     struct cluster_status st;
     /* This node did not write the snapshot. Mark it as seen, so that the `snapshot` hook does not
      * fire for it. */
@@ -325,11 +402,10 @@ void scripts_restored(struct scripts *s, const struct store *store)
     }
     /* Mark the log entries that the snapshot covers as seen. No hook receives those entries. */
     s->hooks->seen = store_index(store) > s->hooks->seen ? store_index(store) : s->hooks->seen;
-    commit_cursors_skip(&s->hooks->cursors, store_index(store), /*is_announced=*/true);
-    buf_put_u8(&json, '{');
-    json_field_int(&json, "index", (int64_t)store_index(store));
-    buf_put_u8(&json, '}');
-    deliver_json(s, "restore", &json);
+    if (commit_cursors_install(&s->hooks->cursors, store_index(store))) {
+        s->hooks->seen = store_index(store);
+    }
+    announce_restore(s, store_index(store));
 }
 
 void scripts_policy(struct scripts *s, uint32_t version)
@@ -443,7 +519,9 @@ void scripts_begin(struct scripts *s)
     const uint64_t applied = store_index(cluster_store(s->cluster));
     const uint64_t highest = commit_cursors_open(&s->hooks->cursors, s, applied, st.last);
     s->hooks->seen = highest > applied ? highest : applied;
-    if (highest < applied && tap_wants(s, "restore")) {
+    if (s->hooks->cursors.is_restored) {
+        announce_restore(s, applied);
+    } else if (highest < applied && tap_wants(s, "restore")) {
         char text[48];
         (void)snprintf(text, sizeof text, "{\"index\":%llu}", (unsigned long long)applied);
         s->hooks->tap.event(s->hooks->tap.arg, "restore", span_of(text));
@@ -533,6 +611,7 @@ static void retry_starts(struct scripts *s)
         for (struct handler *h = vm->handlers; h != NULL && !vm->retired; h = h->next) {
             handler_retry_start(h);
         }
+        handlers_resume(vm);
     }
 }
 

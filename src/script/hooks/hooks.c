@@ -9,7 +9,10 @@
  * Commits wait on the disk if a queue is full (commit_feed.c). Other events are dropped, and the
  * handler's next event then has the number of dropped events in `missed`. An error in a handler is
  * counted and logged, and the next event is still delivered. A handler that exceeds its budget or
- * is killed gets a new coroutine.
+ * is killed gets a new coroutine. A commit whose call has failed counts in `missed` too.
+ *
+ * A script's `restore` stands for commits, so its `commit` and `restore` handlers wait for each
+ * other, and get their events in the order of the log.
  *
  * For commit events, a handler's option `where` selects the nodes that run the handler. With
  * "leader", a commit is delivered at most once, on the node that proposed it. With "each", commits
@@ -21,6 +24,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json_find.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -123,11 +127,41 @@ void handler_push(struct handler *h, struct hook_payload *p, uint64_t after)
     }
 }
 
+static bool has_seat_changes(const struct hook_payload *commit)
+{
+    struct span changes;
+    return json_find(span_make(commit->text, commit->len), "changes", &changes) &&
+           !span_is(changes, "[]");
+}
+
+/* Each write is another commit, so a handler that writes in every call never rests. Calls for sales
+ * do not count, because a busy node may have one in every entry. */
+static void note_commit_call(struct handler *h)
+{
+    struct env *env = h->vm->scripts->env;
+    if (!h->has_written) {
+        h->loop.calls = 0;
+    } else if (!has_seat_changes(h->working->payload)) {
+        trigger_loop_note(&h->loop, /*triggers_itself=*/true, env->ops->mono_ms(env));
+    }
+    h->has_written = false;
+}
+
+void hooks_note_write(struct task *t, const struct span *argv, size_t argc)
+{
+    if (t->is_job) {
+        job_handlers_note_write(t, argv, argc);
+    } else if (t->handler != NULL && t->handler->reader != NULL) {
+        t->handler->has_written = true;
+    }
+}
+
 /* Frees the event that the handler has just processed, and records in h->failing whether the
  * handler failed on that event. Does nothing if no event was being processed. */
 static void finish_item(struct handler *h)
 {
     if (h->working != NULL) {
+        h->unhandled = h->failed_now ? h->unhandled : 0;
         item_free(h->working);
         h->working = NULL;
         h->calls++;
@@ -149,16 +183,57 @@ static struct hook_item *take_item(struct handler *h)
 
 bool handler_idle(const struct handler *h) { return h->working == NULL && h->events.first == NULL; }
 
+/* ---- The order of `commit` and `restore` ---- */
+
+static bool is_restore(const struct handler *h) { return strcmp(h->name, "restore") == 0; }
+
+/* Returns whether `other` must first finish something that precedes the next event of `h`. */
+static bool waits_for(const struct handler *h, const struct handler *other)
+{
+    const uint64_t index = h->events.first->payload->index;
+    if (h->reader != NULL && is_restore(other)) {
+        const struct hook_item *gap = other->working != NULL ? other->working : other->events.first;
+        return gap != NULL && gap->payload->index < index;
+    }
+    if (other->reader != NULL && !other->leader_only && is_restore(h)) {
+        return commit_reader_finished(other) < index;
+    }
+    return false;
+}
+
+static bool may_take_item(const struct handler *h)
+{
+    if (h->events.first == NULL) {
+        return false;
+    }
+    const struct handler *other = h->vm->handlers;
+    while (other != NULL && !waits_for(h, other)) {
+        other = other->next;
+    }
+    return other == NULL;
+}
+
+void handlers_resume(const struct vm *vm)
+{
+    for (struct handler *h = vm->handlers; h != NULL; h = h->next) {
+        const bool is_waiting =
+            h->working == NULL && h->task != NULL && h->task->state == TASK_BLOCKED;
+        if (is_waiting && may_take_item(h)) {
+            task_wake(h->task);
+        }
+    }
+}
+
 /* ---- The handler's coroutine -------------------------------------------------------------- */
 
 /* Returns a handler's next event to Lua, with the number of events that were dropped before it, and
- * resets the task's instruction budget. Yields while the queue is empty. */
+ * resets the task's instruction budget. Yields until there is one that it may take. */
 static int next_continue(lua_State *L, int status, lua_KContext context)
 {
     (void)status, (void)context;
     struct task *t = task_current(L);
     struct handler *h = t->handler;
-    if (h->events.first == NULL) {
+    if (!may_take_item(h)) {
         t->state = TASK_BLOCKED;
         return lua_yieldk(L, 0, 0, next_continue);
     }
@@ -169,7 +244,7 @@ static int next_continue(lua_State *L, int status, lua_KContext context)
     t->started_ms = t->vm->scripts->env->ops->mono_ms(t->vm->scripts->env);
     lua_settop(L, 0);
     lua_pushlstring(L, h->working->payload->text, h->working->payload->len);
-    lua_pushinteger(L, (lua_Integer)h->working->missed);
+    lua_pushinteger(L, (lua_Integer)(h->working->missed + h->unhandled));
     return 2;
 }
 
@@ -185,8 +260,12 @@ int host_next(lua_State *L)
         t->handler->wake_ms = (uint64_t)lua_tointeger(L, 1);
         start_period(t->handler, /*just_fired=*/true);
     }
+    if (t->handler->reader != NULL && t->handler->working != NULL) {
+        note_commit_call(t->handler);
+    }
     finish_item(t->handler);
     commit_reader_continue(t->handler);
+    handlers_resume(t->vm);
     return next_continue(L, LUA_OK, 0);
 }
 
@@ -196,6 +275,9 @@ static void note_failure(struct handler *h, const char *message)
     struct scripts *s = h->vm->scripts;
     h->errors++;
     h->failing = true;
+    if (h->working != NULL && !h->failed_now) {
+        hooks_note_failed_call(h);
+    }
     /* If the handler is processing an event (h->working), mark that call as failed. The mark
      * keeps h->failing set when the call ends. */
     h->failed_now = h->working != NULL;
@@ -251,13 +333,14 @@ static void handler_done(void *arg, int status, const struct error *e, struct sp
     if (h->vm->scripts->halting) {
         return;
     }
-    finish_item(h);
     if (status != 0 && e != NULL && !h->vm->retired) {
         note_failure(h, e->message);
     }
+    finish_item(h);
     if (!h->vm->retired) {
         commit_reader_continue(h);
         handler_retry_start(h);
+        handlers_resume(h->vm);
     }
 }
 

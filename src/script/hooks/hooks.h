@@ -23,6 +23,19 @@ void hooks_reloaded(struct scripts *s); /* Call it once a reload has replaced th
 /* [-0, +0] If the script has missed commits since the last reload, sets `gap` in the table on top
  * of the stack. MAY_RAISE */
 void hooks_set_gap(lua_State *L, const struct vm *vm);
+/* Notes that a task sends a command that writes. */
+void hooks_note_write(struct task *t, const struct span *argv, size_t argc);
+/* Implements node.handler_problems(), which lists this node's lost commits as { kind, script,
+ * first, last } (commit_losses.h), and its handlers that trigger themselves as { kind = "loop",
+ * script, at, job, calls }. [-0, +1] MAY_RAISE */
+int node_handler_problems(lua_State *L);
+/* Implements node.clear_lost_commits(index), which forgets the losses that end by that log entry.
+ * [-0, +0] MAY_RAISE */
+int node_clear_lost_commits(lua_State *L);
+/* Further flags for cluster_vitals.policy_state. */
+#define SCRIPT_FAILED (1ull << 34) /* A script has raised an error since it was loaded. */
+#define HANDLER_LOOPS (1ull << 35) /* A handler triggers itself. */
+
 /* Fires `leader` for a VM that has started after this node has learned of the current leader. */
 void hooks_tell_leader(struct vm *vm);
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/time_zone.h"
 #include "script/hooks/hooks.h"
+#include "script/hooks/trigger_loop.h"
 #include "script/jobs/job_runner.h"
 #include "script/tasks/task.h"
 #include "store/jobs.h"
@@ -14,7 +15,7 @@
 
 struct hook_payload {
     unsigned refs;
-    uint64_t index; /* The log index, for a commit event. */
+    uint64_t index; /* The log index, for `commit` and `restore`. */
     size_t len;
     char text[];
 };
@@ -49,6 +50,11 @@ struct handler {
     size_t queued, queued_bytes;
     struct commit_reader *reader; /* For "commit" on a node (commit_feed.h), or NULL. */
     uint64_t calls, errors, missed, missed_now, skipped;
+    /* For "commit", how many entries it has not handled, besides those that its events count. Each
+     * payload has them in `missed`, until a call succeeds. */
+    uint64_t unhandled;
+    bool has_written; /* The current call of a hook's handler has sent a write. */
+    struct trigger_loop loop;
     struct log_limit error_log_limit;
     char last_error[ERROR_MESSAGE_BYTES];
 };
@@ -72,6 +78,11 @@ void handler_push(struct handler *h, struct hook_payload *p, uint64_t after);
 void handlers_move(struct vm *old, struct vm *new_vm);
 /* Starts the handler's task if it has events, but too many tasks were running when they came. */
 void handler_retry_start(struct handler *h);
+/* Lets the script's `commit` and `restore` handlers continue if they no longer wait for each other.
+ * Call it when one of them has advanced. */
+void handlers_resume(const struct vm *vm);
+/* Notes that the current call of a handler has failed, before `failed_now` is set. */
+void hooks_note_failed_call(struct handler *h);
 /* Returns true if a hook handler is not running and has no queued events. */
 bool handler_idle(const struct handler *h);
 /* Registers the Lua function at stack index 2 as a new handler of the VM. MAY_RAISE */
@@ -92,6 +103,8 @@ void handler_log_output(void *arg, const char *kind, struct span text, struct sp
 
 /* Creates the runner that passes due jobs to the handlers of on_job(). */
 struct job_runner *job_handlers_start(struct scripts *s);
+/* Has the contract of hooks_note_write(), for a task that runs a job. */
+void job_handlers_note_write(struct task *t, const struct span *argv, size_t argc);
 typedef void (*job_done_cb)(void *arg, const struct job_outcome *outcome);
 /* Starts one attempt of a job without a runner, and calls `done` later. Returns false if the job
  * has no handler or cannot start. */

@@ -20,6 +20,7 @@ struct job_task {
     job_done_cb done;
     void *done_arg;
     struct job_outcome outcome;
+    bool enqueues_itself;
     /* The job's error message. The buffer is larger than the stored message, because secrets must
      * be masked before the message is truncated. */
     char error[JOB_ERROR_BYTES_MAX * 4];
@@ -149,6 +150,8 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
         set_error(j, span_of(e != NULL ? e->message : "the handler called exit() with an error"));
     }
     h->calls++;
+    trigger_loop_note(&h->loop, j->enqueues_itself,
+                      h->vm->scripts->env->ops->mono_ms(h->vm->scripts->env));
     if (j->outcome.result == JOB_FAILED || j->outcome.result == JOB_GAVE_UP) {
         h->errors++;
         (void)snprintf(h->last_error, sizeof h->last_error, "%.*s",
@@ -156,6 +159,31 @@ static void on_done(void *arg, int status, const struct error *e, struct span tr
     }
     j->done(j->done_arg, &j->outcome);
     mem_free(j);
+}
+
+static bool delays_job(struct span word)
+{
+    const char *equals = word.len > 0 ? memchr(word.data, '=', word.len) : NULL;
+    const struct span option =
+        equals != NULL ? span_make(word.data, (size_t)(equals - word.data)) : word;
+    return span_is(option, "--delay") || span_is(option, "--not-before") || span_is(option, "--at");
+}
+
+void job_handlers_note_write(struct task *t, const struct span *argv, size_t argc)
+{
+    const struct command_def *def = registry_find(t->vm->scripts->registry, argv[0]);
+    struct job_task *j = t->arg;
+    bool names_job = false;
+    if (t->on == NULL || def != registry_find(t->vm->scripts->registry, span_of("usher:enqueue"))) {
+        return;
+    }
+    for (size_t i = 1; i < argc; i++) {
+        if (delays_job(argv[i])) {
+            return;
+        }
+        names_job = names_job || span_is(argv[i], j->handler->job);
+    }
+    j->enqueues_itself = j->enqueues_itself || names_job;
 }
 
 /* Starts one attempt of a job as a task in the handler's VM. Returns NULL on failure. */

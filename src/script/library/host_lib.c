@@ -146,6 +146,7 @@ static int add_request_id(struct task *t, struct await *a, int argc)
     if (!is_write) {
         return argc;
     }
+    hooks_note_write(t, a->argv, (size_t)argc);
     for (int i = 1; i < argc && !span_is(a->argv[i], "--"); i++) {
         if (command_names_request(a->argv[i])) {
             return argc;

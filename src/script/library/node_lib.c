@@ -398,6 +398,8 @@ int script_push_node(lua_State *L)
         { "webhooks", node_webhooks },
         { "jobs", node_jobs },
         { "schedules", node_schedules },
+        { "handler_problems", node_handler_problems },
+        { "clear_lost_commits", node_clear_lost_commits },
         { "sign_webhook", node_sign_webhook },
         { "counts", node_counts },
         { "recent_share", node_recent_share },

@@ -1,4 +1,4 @@
---- The command `reload-step`, through which the nodes take part in `scripts reload --cluster`.
+--- The command `reload-step`, through which the nodes take part in `scripts reload --cluster` and `scripts clear`.
 local capabilities = require "engine.capabilities"
 local stored = require "features.sessions.stored"
 
@@ -8,11 +8,20 @@ local RESULTS_MAX, TEXT_BYTES_MAX = 64, 512
 ---@field round integer
 ---@field time integer When it began.
 ---@field results { node: string, error?: string }[] The nodes that have tried to reload.
+---@field cleared? integer The log index up to which a person has cleared the lost commits.
 
 local function run(tx, req)
     capabilities.need(tx, "cluster_reload", "`scripts reload --cluster`")
     local current = tx:get(stored.reload.key) or { round = 0 }
-    if not req.round then current = { round = current.round + 1, time = tx.now, results = json.list {} } end
+    if req.cleared then
+        capabilities.need(tx, "cleared_commits", "`scripts clear`")
+        current.cleared = req.cleared
+        tx:set(stored.reload.key, current)
+        return { round = current.round }
+    end
+    if not req.round then
+        current = { round = current.round + 1, time = tx.now, results = json.list {}, cleared = current.cleared }
+    end
     if #req.node > TEXT_BYTES_MAX or #(req.error or "") > TEXT_BYTES_MAX then
         deny { code = "TOOBIG", message = ("an address or an error has at most %d bytes"):format(TEXT_BYTES_MAX) }
     end
@@ -35,6 +44,7 @@ return command {
     options = {
         { "round", "int", help = "the round to which the result belongs" },
         { "error", "string", means = "internal", help = "why the reload has failed" },
+        { "cleared", "int", meta = "INDEX", help = "instead, let all nodes forget the commits lost up to this index" },
     },
     errors = { CONFLICT = "A node still runs a version without this command." },
     run = run,

@@ -1,5 +1,5 @@
---- Implements `scripts reload --cluster`. The request and the results travel through the log, so the client needs to
---- reach only one node.
+--- Implements `scripts reload --cluster` and `scripts clear`. The request and the results travel through the log, so
+--- the client needs to reach only one node.
 local capabilities = require "engine.capabilities"
 local stored = require "features.sessions.stored"
 
@@ -22,12 +22,16 @@ local function shortened(message)
 end
 
 local handled_time -- Identifies the last round that this node has seen.
+local handled_cleared -- A handler that is behind may lose older entries later, so each index is cleared once.
 
---- Reloads this node's scripts if another node is waiting for that.
+--- Does on this node what another node has asked for.
 ---@param node table
 function M.tick(node)
     local current = node.stored(stored.reload.key)
-    if not current or current.time == handled_time then return end
+    if not current then return end
+    if current.cleared and current.cleared ~= handled_cleared then node.clear_lost_commits(current.cleared) end
+    handled_cleared = current.cleared
+    if current.time == handled_time then return end
     handled_time = current.time
     local address = node.status().address
     if result_of(current, address) or now() > current.time + WAIT_MS then return end
@@ -79,6 +83,20 @@ function M.run(node, reload_here)
         end
         sleep "50ms"
     end
+end
+
+--- Lets every node forget the commits that its scripts have lost so far, also a node that is down now. During an
+--- upgrade from 0.8.0, only this node does.
+---@param node table
+---@return true? done, string? message, string? code
+function M.clear(node)
+    local status = node.status()
+    if capabilities.has(status, "cleared_commits") then
+        local done, message, code = usher.call("usher:reload-step", { status.address, cleared = status.applied })
+        if not done then return nil, message, code end
+    end
+    node.clear_lost_commits(status.applied)
+    return true
 end
 
 return M

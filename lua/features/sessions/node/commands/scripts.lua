@@ -47,9 +47,11 @@ return {
         example = "scripts reload",
         description = [[`list` shows the node scripts with their state and errors. `hooks` shows their hooks and timers.
             `reload` reads the profile's list of scripts and the scripts themselves again, and then lists them. If any
-            script fails to load, or its check finds an error, the previous versions of all scripts keep running.]],
+            script fails to load, or its check finds an error, the previous versions of all scripts keep running.
+            `clear` ends the warnings of `doctor` about commits that scripts have lost so far, on all nodes.]],
         args = {
-            { "action", "one_of", choices = { "list", "hooks", "reload" }, default = "list", help = "what to do" },
+            { "action", "one_of", choices = { "list", "hooks", "reload", "clear" }, default = "list",
+                help = "what to do" },
         },
         options = { { "cluster", "bool", help = "with `reload`, make every node reload its own files" } },
         errors = {
@@ -70,6 +72,9 @@ return {
                 local done, message, code = reload(ctx)
                 if not done then return nil, message, code end
                 if node.members()[2] then ctx:progress "to reload the other nodes too, add --cluster\n" end
+            elseif req.action == "clear" then
+                local done, message, code = cluster_reload.clear(node)
+                if not done then return nil, message, code end
             end
             local list = json.list()
             for i, script in ipairs(node.scripts()) do
