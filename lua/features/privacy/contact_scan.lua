@@ -1,6 +1,7 @@
 --- Removes the contact details of all customers, in many short transactions. Unlike an erasure, it also empties the
 --- records that the law makes a seller keep, and it leaves the venue's own values in place, without their addresses.
 local addresses = require "features.privacy.addresses"
+local audit = require("features.access.stored").audit
 local budget = require "engine.budget"
 local code_aliases = require "features.privacy.code_aliases"
 local crypto = require "usher.crypto"
@@ -48,6 +49,14 @@ local function visit_key(tx, key)
     if addresses.is_in(key) then tx:set(key, nil) elseif has_address then tx:set(key, cleaned) end
 end
 
+--- Staff type a reason freely, so it may name a customer.
+local function drop_reason(tx, key)
+    local entry = tx:get(key)
+    if not (entry.details and entry.details.reason) then return end
+    entry.details.reason = nil
+    tx:set(key, entry)
+end
+
 local function delete_key(tx, key) tx:set(key, nil) end
 
 local function key_scanner(prefix, visit)
@@ -80,6 +89,7 @@ end
 for _, data in ipairs(stored_data.with "aliased_by") do
     PHASES[#PHASES + 1] = key_scanner(data.prefix, code_aliases.in_key)
 end
+PHASES[#PHASES + 1] = key_scanner(audit.prefix, drop_reason)
 PHASES[#PHASES + 1] = drop_jobs
 
 --- Runs one step, and returns the cursor of the next, or nil after the last.

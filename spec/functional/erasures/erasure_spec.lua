@@ -46,7 +46,11 @@ describe("erasure", function()
             local order = must(1, "book", "1", "c" .. i, "A" .. i, "--metadata", metadata).order
             must(1, "book", "1", "c" .. i, "A" .. i + 2, "--metadata", metadata)
             must(1, "set", "friend", json.encode(address))
+            local before = must(1, "status").last
             local preview = must(1, "forget", "--email", address, "--dry-run")
+            for _, entry in ipairs(must(1, "log", "--limit", "20")) do
+                assert.is_falsy(entry.index > before and (entry.what or ""):find "^erase")
+            end
             assert.same({ "c" .. i, address }, { must(1, "order", order).customer, must(1, "get", "friend").value })
             assert.same({ orders = 2, values = 1, waiting = 0, jobs = 0, dry_run = true }, preview)
             assert.same({ orders = 2, values = 1, waiting = 0, jobs = 0 }, must(1, "forget", "--email", address))

@@ -7,7 +7,7 @@ local POLICY = [[return policy { codes = {}, price = function() return 1000 end,
         run = function(tx, req) return { after = require("features.privacy.contact_scan").step(tx, req.after) } end },
     command { name = "dump", run = function(tx)
         local all = {}
-        for _, prefix in ipairs { "", "\1plugin-data/", "\1code" } do
+        for _, prefix in ipairs { "", "\1plugin-data/", "\1code", "\1audit:" } do
             for _, key in ipairs(tx:keys(prefix, nil, 1000)) do all[#all + 1] = json.encode { key, tx:get(key) } end
         end
         return { text = table.concat(all) }
@@ -25,6 +25,7 @@ describe("the removal of all contact details", function()
         local order = house:grants "hold 1 ann A1".id
         house:grants("set-contact " .. order .. " --name Quimby --email quimby@example.org")
         house:grants("invoice-to " .. order .. " Quimby 'Quimby Lane 2' 1010 Wien at --on-account")
+        house:grants("goodwill " .. order .. " 100 --reason 'complaint by quimby@example.org'")
         house:grants(("wait 1 %s 2"):format(GUEST))
         house:request("POST /x/mail/wait", { user = { guest = GUEST },
             body = { event = "1", email = "quimby@example.net" } })
@@ -35,7 +36,7 @@ describe("the removal of all contact details", function()
         local after = "begin"
         while after do after = house:grants("scan " .. after).after end
         assert.not_matches("uimby", everything())
-        assert.same({ 1, 0 }, { #house:grants "list-invoices", #house:grants "waits 1" })
+        assert.same({ 2, 0 }, { #house:grants "list-invoices", #house:grants "waits 1" })
         assert.same({}, house:grants "jobs")
         house:grants("cancel " .. order)
         house:grants "book 1 bob A1"

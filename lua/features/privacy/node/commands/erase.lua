@@ -79,7 +79,7 @@ local function erase_mentions(totals, erasures, address)
             seen[option .. value], is_done = true, false
             counted_step(totals, { erasures, [option] = value })
         end
-        step { "[]" } -- Unlike node.read, this waits for an election.
+        step { "[]", dry_run = totals.counted and true } -- Unlike node.read, this waits for an election.
         must(node.read())
         local orders, has_more = must(node.orders_mentioning(address))
         for i = #orders, 1, -1 do visit("order", orders[i]) end
