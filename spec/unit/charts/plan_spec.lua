@@ -599,3 +599,8 @@ describe("plans with extreme contents", function()
         assert.equal("BADARG", rejection("1,2,Row\nx,x,A\nx,x,B").code)
     end)
 end)
+
+it("a label whose numbers are each followed by their word has a row", function()
+    local p = plan.read "label\n1列1番\n1列2番\n2列1番\n"
+    assert.same({ "1列1番 1列2番", "2列1番" }, { row_text(p.rows[1]), row_text(p.rows[2]) })
+end)

@@ -178,7 +178,8 @@ local function split_label(text)
     -- In a label such as "12A" or "12-A", the digits name the row and the letter names the seat.
     local row, number = text:match "^(%d+)%-?(%a)$"
     if row then return { text = text, row = row, number = number, label = text } end
-    local prefix = text:match "^(.*%D)%d+$" -- Everything before the final number.
+    -- Some languages put the word for "seat" after the final number, as in "1列2番".
+    local prefix, final = text:match "^(.*%D)(%d+)[\128-\255]*$"
     -- Collect the words before the seat number, except for words such as "row" and "seat". The last collected word
     -- names the row, and any others name the section.
     local parts = {}
@@ -189,7 +190,7 @@ local function split_label(text)
     row = table.remove(parts)
     if not row or prefix:find "[?#]" then return nil end -- A label may not contain ? or #.
     row = row:match "^([Rr]%d+)[SsCc]$" or row -- In "R3S7" or "R3C7", the S or C introduces the seat or column.
-    return { text = text, row = row, number = text:sub(#prefix + 1), label = text,
+    return { text = text, row = row, number = final, label = text,
         section = parts[1] and table.concat(parts, " ") }
 end
 
