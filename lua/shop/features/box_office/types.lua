@@ -113,6 +113,7 @@ object("AddedGuests", "The free tickets of a list of names.", {
     ALREADY, INDEX,
     { "left_over?", "LeftOverGuest[]", "The guests whom only an earlier version of the list has. They stay valid." },
     { "titles?", "string[]", "The lines above the headings, which were left out." },
+    { "notes?", "string[]", "Warnings about names that the list has twice." },
 })
 
 object("LeftOverGuest", "A guest of an earlier list.", {

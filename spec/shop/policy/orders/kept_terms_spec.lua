@@ -309,7 +309,9 @@ describe("a guest list", function()
     end)
 
     it("says that it has a name twice", function()
-        assert.equal(1, h:grants { "add-guests", "show-1", "Dan Hill\nEva Lang\nHILL Dan" }.guests[3].same_as_line)
+        local added = h:grants { "add-guests", "show-1", "Dan Hill\nEva Lang\nHILL Dan" }
+        assert.equal(1, added.guests[3].same_as_line)
+        assert.same({ "HILL Dan is listed twice, on lines 1 and 3" }, added.notes)
     end)
 end)
 

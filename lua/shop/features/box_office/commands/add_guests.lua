@@ -72,6 +72,17 @@ local function settle(tx, req, party, guest)
     return obstacle and "kept" or "lowered"
 end
 
+local function notes_on(parties)
+    local notes = {}
+    for _, party in ipairs(parties) do
+        if party.same_as_line then
+            notes[#notes + 1] = ("%s is listed twice, on lines %d and %d"):format(party.name, party.same_as_line,
+                party.line)
+        end
+    end
+    return notes[1] and notes
+end
+
 --- Gives a party the tickets that it lacks, and adds the outcome to `party`. Returns the number of new tickets.
 local function add_party(tx, req, party, lists)
     local lacking, added, order = {}, 0, nil
@@ -130,7 +141,7 @@ local function add_guests(tx, req)
     end)
     if is_done then
         return { event = req.event.id, tickets = tickets, guests = json.list(parties), left_over = left_over(lists),
-            titles = titles[1] and titles }
+            titles = titles[1] and titles, notes = notes_on(parties) }
     end
     if type(failure) ~= "table" then error(failure, 0) end
     failure.message, failure.values = ("line %d: %s"):format(line, failure.message), failure.values or {}
