@@ -34,7 +34,7 @@ object("LedgerEntry", "An entry of the ledger. It never changes and contains no 
     { "paid", "money", "The order's `paid` after this entry." },
     { "refund_owed", "money", "The order's `refund_owed` after this entry." },
     { "open?", "money", "For `ledger ORDER --owed`, what is still owed from this entry's payment." },
-    { "automatic?", "boolean", "For `ledger ORDER --owed`, whether a payment provider pays `open` back." },
+    { "automatic?", "boolean", "With `--owed`, whether a provider pays back `open`, or else all that is owed." },
     { "mistake?", "boolean", "True for a `refund` that takes back a payment which was recorded by mistake." },
 })
 

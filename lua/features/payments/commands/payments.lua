@@ -90,6 +90,16 @@ local function next_command(req, after)
     return ("%s --after %d"):format(table.concat(words, " "), after)
 end
 
+--- Returns whether payment providers pay back all that an order is owed.
+local function is_paid_automatically(tx, id)
+    local order = tx:order(id)
+    local parts = order and require("features.payments.money_summary").open_refunds(tx:ledger(order)) or {}
+    for _, part in ipairs(parts) do
+        if not part.automatic then return false end
+    end
+    return parts[1] ~= nil
+end
+
 --- Implements `ledger`, which returns an order's entries or, for operators, one page of all entries.
 local function ledger(tx, req)
     if req.order then
@@ -106,6 +116,9 @@ local function ledger(tx, req)
     end
     local entries, after = tx:ledger_page { from = req.from, to = req.to, after = req.after, owed = req.owed,
         limit = req.limit or PAGE_DEFAULT }
+    for _, entry in ipairs(req.owed and entries or {}) do
+        entry.automatic = is_paid_automatically(tx, entry.order) or nil
+    end
     return helpers.list(entries, after ~= nil, after and next_command(req, after))
 end
 

@@ -22,10 +22,11 @@ const PAGE = 200;
 async function listed(key, report, command, values, field) {
     /** @type {any[]} */
     const page = await runCommand(command, values);
-    const rows = page.filter((row) => !row.more), sums = new Map();
+    // A refund that a provider pays is no task.
+    const rows = page.filter((row) => !row.more && !row.automatic), sums = new Map();
     for (const row of rows) sums.set(row.currency, (sums.get(row.currency) ?? 0) + row[field]);
     return rows.length === 0 ? [] : [{ text: t(key), href: staffUrl("reports", report), count: rows.length,
-        more: rows.length < page.length, amounts: [...sums].map(([currency, sum]) => money(sum, currency)) }];
+        more: page.at(-1).more, amounts: [...sums].map(([currency, sum]) => money(sum, currency)) }];
 }
 
 /** @param {import("../../plugins/registry.js").PluginView} view @returns {Promise<Task[]>} */
