@@ -126,8 +126,8 @@ class EventPage {
         this.categories = categoriesByPrice(layout, event.prices);
         this.availability = new Availability(seats);
 
-        const awaited = savedRequests()[id];
-        if (this.availability.free > 0 && awaited?.count > this.availability.free) this.#unseated = awaited;
+        // A party that waits sees its place in the queue, whichever seats are free.
+        if (this.availability.free > 0) this.#unseated = savedRequests()[id];
 
         this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places),
             isChosen: (label) => this.basket.selection().some(({ seat }) => seat === label),
