@@ -146,7 +146,8 @@ describe("extras", function()
         end
         local function state(id)
             local now = house:grants("order " .. id)
-            return { now.items and now.items[1] and now.items[1].event or "none", now.balance or 0, now.refund_owed or 0 }
+            local item = (now.items or {})[1]
+            return { item and item.event or "none", now.balance or 0, now.refund_owed or 0 }
         end
 
         it("cost nothing more when one is cancelled and added again", function()

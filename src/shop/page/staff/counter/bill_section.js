@@ -1,5 +1,6 @@
 /* The bill of an order: its lines, its total, the gift cards that it has bought, and the cancellation of its items. */
 import { fill, h } from "../../shared/dom.js";
+import { field } from "../../shared/form.js";
 import { lineText } from "../../shared/line_text.js";
 import { money } from "../../shared/money.js";
 import { localized } from "../../shared/text.js";
@@ -23,8 +24,9 @@ const t = useWords(words);
 /** Shows the amounts of a cancellation, and runs it if staff confirm. Other orders can depend on an item, such as a
  * membership, so the plugins' warnings are repeated for one. The amounts follow the options that wrappers have added.
  * @param {OrderDesk} desk @param {string} command @param {Record<string, any>} request
- * @param {{ question: string, verb: string, text?: string, done: string, currency: string|null }} words */
-export async function confirmCancellation(desk, command, request, { question, verb, text, done, currency }) {
+ * @param {{ question: string, verb: string, text?: string, done: string, currency: string|null,
+ *   choice?: (changed: () => void) => HTMLElement }} words `choice` makes a control that edits `request`. */
+export async function confirmCancellation(desk, command, request, { question, verb, text, done, currency, choice }) {
     const amounts = h("div", { class: "stack", "aria-live": "polite" });
     const [options, warnings] = await Promise.all([wrapperOptions(command, currency ?? "", () => void showQuote()),
         request.items ? orderWarnings(request.order) : []]);
@@ -49,7 +51,8 @@ export async function confirmCancellation(desk, command, request, { question, ve
             overrideNote(override), voidCodes(response.taken));
     }
     await showQuote();
-    const body = h("div", { class: "stack" }, text && h("p", null, text), options?.element, amounts,
+    const body = h("div", { class: "stack" }, text && h("p", null, text),
+        choice?.(() => void showQuote().catch((error) => fill(amounts, errorBox(error)))), options?.element, amounts,
         warnings.map((warning) => h("p", { class: "note" }, h("bdi", null, localized(warning)))));
     if (!await confirmDialog(question, verb, { danger: true, text: body, dismiss: t("keep-order") })) return;
     const after = await runAsQuoted(command, values(), quote);
@@ -75,8 +78,21 @@ export function billSection(desk, order) {
     const cancelButtons = items.map((row, i) => {
         const item = lineText(row), verb = t("cancel-item", { item }), question = t("cancel-item-question", { item });
         const request = { order: order.order, items: [`${row.item}*${row.count}=${row.price}`] };
+        /** @param {() => void} changed */
+        function countChoice(changed) {
+            const counts = h("select", { id: "cancel-count" }, Array.from({ length: row.count }, (_, less) =>
+                h("option", null, String(row.count - less))));
+            const select = () => { request.items = [`${row.item}*${counts.value}=${row.price}`]; };
+            select();
+            counts.onchange = () => {
+                select();
+                changed();
+            };
+            return field(t("count-of-good", { name: item }), counts);
+        }
         return actionButton({ id: `cancel-item-${i}`, class: "danger" }, verb, errorSlot, () => confirmCancellation(desk,
-            "usher:cancel-items", request, { question, verb, done: t("saved"), currency: order.currency }));
+            "usher:cancel-items", request,
+            { question, verb, done: t("saved"), currency: order.currency, choice: row.count > 1 ? countChoice : undefined }));
     });
     return h("div", { class: "stack" },
         h("div", null, priceLines(order, desk.prices), h("p", { class: "sum" }, money(order.price, order.currency))),
