@@ -10,6 +10,7 @@ local money = require "usher.money"
 local pdf = require "usher.pdf"
 local qr = require "usher.qr"
 local templates = require "templates"
+local tickets = require "usher.tickets"
 local time = require "usher.time"
 local url = require "usher.url"
 
@@ -121,6 +122,8 @@ local function capitalized(id) return (id:gsub("^%l", string.upper):gsub("_", " 
 
 --- Returns the name of the type of a ticket, a seat or a line, or nil for the standard ticket.
 local function type_name(translate, one)
+    -- A renamed type keeps its ID, whose translation would be the old name.
+    if one.type_name and one.type_name:lower() ~= one.type then return one.type_name end
     return one.type and (translate("type_" .. one.type) or one.type_name or capitalized(one.type))
 end
 
@@ -129,8 +132,7 @@ end
 local function seat_name(translate, seat)
     if type(seat) == "string" then return seat end
     if seat.places then return ("%s (%s)"):format(seat.places, type_name(translate, seat)) end
-    local name = translate(seat.table and "seat_at_table" or "seat_in_row", seat)
-    return seat.section and seat.section:gsub("_", " ") .. ", " .. name or name
+    return tickets.name(seat, translate(LANGUAGE), translate)
 end
 
 --- Returns a translated line of text that lists the names of `seats`.
@@ -451,9 +453,9 @@ local function render_text(view)
     for _, section in ipairs(view.sections) do
         add { section.heading or nil }
         add { section.title, table.unpack(section.lines) }
-        local tickets = {}
-        for i, ticket in ipairs(section.tickets) do tickets[i] = ticket.label .. ": " .. ticket.code end
-        add(tickets)
+        local codes = {}
+        for i, ticket in ipairs(section.tickets) do codes[i] = ticket.label .. ": " .. ticket.code end
+        add(codes)
         for _, text in ipairs(section.remarks or {}) do add { text } end
     end
     local function add_rows(rows)

@@ -225,6 +225,17 @@ describe("the mail plugin", function()
         assert.same({ "See you at Hamlet", "<main><h1" }, { mail.subject, mail.html:sub(1, 9) })
     end)
 
+    it("calls a numbered table a table, in the buyer's language", function()
+        local house = test.house { charts = { club = "table,seats\n4,2\nWindow,2\n" },
+            events = { ["1"] = { chart = "club", attributes = PLAY } } }
+        house:install "."
+        local seats = house:grants "chart club".sections[1].rows
+        book(house, ANN, seats[1].seats[1].label .. " " .. seats[2].seats[1].label, contact(nil, "de"))
+        local text = only_mail(house).text
+        assert_has(text, "Tisch 4, Platz 1")
+        assert_has(text, "\nWindow, Platz 1")
+    end)
+
     it("reports a change, a cancellation, a refund and a cancelled event", function()
         local house = new_house()
         local order = book(house, ANN, "A1 A2")

@@ -86,10 +86,11 @@ end
 
 --- Formats a group of seats in one row or at one table, such as "Stalls, Row A, seats 1, 2".
 local function format_seats(group, language)
-    local section = group.section and group.section:gsub("_", " ") .. ", " or ""
-    local row = group.table or words.say(FORMATS.row, language, { row = group.row })
     local format = group.numbers[2] and FORMATS.seats or FORMATS.seat
-    return section .. words.say(format, language, { row = row, numbers = table.concat(group.numbers, ", ") })
+    return tickets.name(group, language, function(_, values)
+        local row = values.table or words.say(FORMATS.row, language, values)
+        return words.say(format, language, { row = row, numbers = table.concat(group.numbers, ", ") })
+    end)
 end
 
 --- Formats a list of seats and standing tickets, such as "Stalls, Row A, seats 1, 2; 2 × FLOOR".

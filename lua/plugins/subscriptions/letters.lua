@@ -15,11 +15,10 @@ local M = {}
 --- Returns the names of the standing places and of some seats, such as "2 × Pit; Stalls, Row B, seat 6".
 local function seat_names(event, claim, labels, language)
     local names = party.standing_names(claim)
+    local function say(key, values) return texts.text(language, key, values) end
     for label in labels:gmatch "%S+" do
-        local found = event:seat(label)
-        local seat = found and tickets.describe(found)
-        names[#names + 1] = seat and (seat.section and seat.section:gsub("_", " ") .. ", " or "")
-            .. texts.text(language, seat.table and "seat_at_table" or "seat_in_row", seat) or label
+        local seat = event:seat(label)
+        names[#names + 1] = seat and tickets.name(tickets.describe(seat), language, say) or label
     end
     return table.concat(names, "; ")
 end

@@ -5,11 +5,14 @@
 ---     if next(tickets.used(tx, order)) then deny "A ticket of this order has been used." end
 local admissions = require "engine.admissions"
 local details = require "features.tickets.details"
+local labels = require "base.labels"
 local scans = require "features.tickets.scans"
 local seat_name = require "features.charts.seat_name"
 local ticket_prices = require "engine.ticket_prices"
 
 local M = {}
+
+local WORDS = labels.declare("seat_names", { table = "Table {table}" })
 
 --- Finds the tickets of an order that were checked in with `scan` or `admit`.
 ---@param tx Tx The transaction.
@@ -63,5 +66,19 @@ function M.set_prices(tx, order, line, prices) ticket_prices.set(tx, order, line
 ---@return { section?: string, row: string, number: string, table?: string } name The parts of the name. `section` is
 --- nil if the seat is in the default section, `main`.
 function M.describe(seat) return seat_name(seat) end
+
+--- Returns a seat's name for people, such as "Stalls, Row C, seat 4" or "Table 4, seat 1". It needs version 0.9.0.
+---@param seat { section?: string, row: string, number: string, table?: string } The result of `describe`.
+---@param language? string The reader's language.
+---@param say fun(key: "seat_in_row"|"seat_at_table", values: table): string Returns your text, such as
+--- `"{table}, seat {number}"`, with the values `row`, `table` and `number` filled in.
+---@return string name The name.
+function M.name(seat, language, say)
+    local values = { row = seat.row, number = seat.number, table = seat.table }
+    if seat.table and seat.table:find "^%d+$" then values.table = labels.say(WORDS.table, language, seat) end
+    local name = say(seat.table and "seat_at_table" or "seat_in_row", values)
+    if not seat.section or seat.section == seat.table then return name end
+    return seat.section:gsub("_", " ") .. ", " .. name
+end
 
 return M

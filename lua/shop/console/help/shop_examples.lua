@@ -51,6 +51,7 @@ local IN_COMMAND = {
     ["tickets.set_prices"] = 'tickets.set_prices(tx, order, { text = "Offer", source = "policy" }, { 1500 })',
     ["tickets.gates"] = "return tickets.gates(tx, order)",
     ["tickets.details"] = "return #tickets.details(tx, order)",
+    ["tickets.name"] = 'return tickets.name(tickets.describe(seat), "en", function(_, v) return v.row .. v.number end)',
     ["tickets.describe"] = "return tickets.describe(seat)",
 }
 

@@ -13,6 +13,7 @@ local old_codes = require "features.tickets.old_codes"
 local old_seats = require "features.tickets.old_seats"
 local scans = require "features.tickets.scans"
 local sealed_codes = require "features.tickets.sealed_codes"
+local seat_name = require "features.charts.seat_name"
 
 local M = {}
 
@@ -78,6 +79,14 @@ local function card_of(tx, order)
     end
 end
 
+--- A device has no seating chart, and the label of a seat at a table does not say what it means.
+local function name_at_table(seat)
+    if not (seat and seat.table) then return nil end
+    local name = seat_name(seat)
+    name.seat = seat.label
+    return name
+end
+
 local function list_tickets(tx, plan, order, door)
     local entry, tickets = { key = doors.hash(order.id), tickets = json.list {} }, tickets_of(tx, plan, order)
     if #tickets == 0 then return entry end
@@ -99,7 +108,7 @@ local function list_tickets(tx, plan, order, door)
             M.save(tx, plan, ticket.hash, record)
         end
         entry.tickets[i] = { hash = ticket.hash, seat = ticket.place.label, type = ticket.place.type,
-            old_seat = old_seats.of_place(tx, order, ticket.place),
+            old_seat = old_seats.of_place(tx, order, ticket.place), at_table = name_at_table(ticket.place.seat),
             gate = bound or order_gate, pending = not door and not is_recorded or nil,
             at = use and use.at, door = use and use.door, by_name = use and not use.scanned or nil,
             old = old_codes.of_ticket(tx, plan.event, ticket.hash) }

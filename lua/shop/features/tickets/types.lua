@@ -175,6 +175,7 @@ object("ListedTicket", "What a device knows about a ticket.", {
     { "at?", "time", "The time of its check-in." },
     { "door?", "string", "The entrance of its check-in." },
     { "by_name?", "true", "The check-in has used no code, so it stands for any ticket of this seat and type." },
+    { "at_table?", "SeatName", "The name of its seat, if that is at a table." },
 })
 
 declare.routes {

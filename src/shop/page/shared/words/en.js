@@ -3,6 +3,7 @@ export default {
     "map": "Seat map",
     "row": "Row {row}",
     "seat-in-row": { one: "Row {row}, seat {seat}", other: "Row {row}, seats {seat}" },
+    "table": "Table {table}",
     "seat-at-table": { one: "{table}, seat {seat}", other: "{table}, seats {seat}" },
     "stage": "Stage",
     // The screen of a cinema.

@@ -1,7 +1,7 @@
 /* Describes an order's seats by section, row and number. Orders contain only seat labels, so these details are
  * fetched separately. */
 import { request } from "../../shared/api.js";
-import { seatName } from "../../shared/seat_names.js";
+import { seatName, seatsName } from "../../shared/seat_names.js";
 import { areaName } from "../what.js";
 
 /** @typedef {import("../what.js").OrderSeat} OrderSeat */
@@ -53,9 +53,7 @@ export function seatLines(order) {
         // `parts` holds the seat's section, row and number. Without these, show the label of the seat or area.
         if (first.count) return `${places.reduce((sum, place) => sum + (place.count ?? 0), 0)} × ${areaName(first.seat)}`;
         if (!parts) return areaName(first.seat);
-        const numbers = places.map((place) => String(names.get(keyOf(place))?.number))
-            .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-        return seatName({ ...parts, number: numbers.join(", ") }, places.length);
+        return seatsName(places.map((place) => names.get(keyOf(place)) ?? parts));
     });
 }
 

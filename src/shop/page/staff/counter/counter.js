@@ -7,6 +7,7 @@ import { loadSeats } from "../../shared/seat_states.js";
 import { seatName } from "../../shared/seat_names.js";
 import { runCommand, fetchEvent, orderAt } from "../data/ask.js";
 import { fetchLayout } from "../data/layout.js";
+import { noteMap } from "../data/table_seats.js";
 import { shortSeats, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { countsLine, eventHeader } from "../parts/event_bar.js";
@@ -87,7 +88,7 @@ function describe(seat) {
     // that has the same name as the section.
     const showsCategory = category !== "default" && category.toLowerCase() !== section.toLowerCase();
     const status = t(`count-${seat.state === "booked" ? "sold" : seat.state}`);
-    return [shortSeats(seat.label), section !== "main" && section, showsCategory && category, ...marks, status]
+    return [shortSeats(seat.label), !seat.table && section !== "main" && section, showsCategory && category, ...marks, status]
         .filter(Boolean).join(", ");
 }
 
@@ -202,6 +203,7 @@ function revealPanel(panel) {
  * @returns {Desk} */
 function createDesk(facts, map, panel, showFacts) {
     const { event } = facts, { chart } = event;
+    noteMap(event.event, map.seats.values());
     /** @type {Task} */
     let task = { kind: "start" };
     /** @type {Desk} */

@@ -1,8 +1,10 @@
 /* Formats names, seats and times for the box office. */
+import { seatName, seatsName } from "../../shared/seat_names.js";
 import { locale } from "../../shared/text.js";
 import { formatTime, startOf } from "../../shared/time.js";
 import { whereOf } from "../../shared/where.js";
 import { useWords } from "../parts/assets.js";
+import { tableSeat } from "./table_seats.js";
 
 export { startOf };
 
@@ -97,12 +99,32 @@ export const categoryName = (category) => category === "default" ? t("category-d
 /** Returns "Main house" for the chart "main-house". @param {string} chart */
 export const chartName = (chart) => capitalize(chart.replace(/[-_]/g, " "));
 
-/** Names seats where there is no room or no chart for their full names: "Upper_Circle-J6" becomes "Upper Circle J6",
- * and "FLOOR*3" becomes "FLOOR × 3".
- * @param {...string} labels */
-export const shortSeats = (...labels) => labels
-    .map((label) => String(label).replace(/^(\S{3,})-(?=\p{L}+\d+$)/u, "$1 ").replaceAll("_", " ").replace("*", " × "))
-    .join(", ");
+/** Returns "Upper Circle J6" for "Upper_Circle-J6", and "FLOOR × 3" for "FLOOR*3". @param {string} label */
+const shortLabel = (label) => String(label).replace(/^(\S{3,})-(?=\p{L}+\d+$)/u, "$1 ").replaceAll("_", " ").replace("*", " × ");
+
+/** @typedef {{ seat: string, event?: string, count?: number, type?: string }} Place */
+
+/** Returns one text for each table and ticket type among `places`, and then one for the other places.
+ * @param {Place[]} places @param {(others: Place[]) => string} nameOthers */
+function withTables(places, nameOthers) {
+    /** @type {Map<string, { seats: import("../../shared/seat_names.js").Parts[], type?: string }>} */
+    const tables = new Map(), others = [];
+    for (const place of places) {
+        const parts = tableSeat(place.seat, place.event);
+        if (!parts) {
+            others.push(place);
+            continue;
+        }
+        const key = JSON.stringify([place.event, parts.section, parts.row, parts.table, place.type]);
+        tables.set(key, { seats: [...tables.get(key)?.seats ?? [], parts], type: place.type });
+    }
+    const names = [...tables.values()].map(({ seats, type }) => placeLabel({ seat: seatsName(seats), type }));
+    return [...names, nameOthers(others)].filter(Boolean).join("; ");
+}
+
+/** Names seats where there is no room for the full names of those in rows. @param {...string} labels */
+export const shortSeats = (...labels) =>
+    withTables(labels.map((seat) => ({ seat })), (others) => others.map(({ seat }) => shortLabel(seat)).join(", "));
 
 /** Formats a seat or some standing tickets, such as "C4" or "FLOOR × 3".
  * @param {{ seat: string, count?: number, type?: string }} place */
@@ -110,13 +132,19 @@ export function placeLabel(place) {
     return place.seat + (place.count ? ` × ${place.count}` : "") + (place.type ? ` (${place.type})` : "");
 }
 
-/** Like placeLabel, but for people instead of files. @param {Parameters<typeof placeLabel>[0]} place */
-export const placeName = (place) => placeLabel({ ...place, seat: shortSeats(place.seat) });
+/** Like placeLabel, but for people instead of files. @param {Place} place */
+export function placeName(place) {
+    const parts = tableSeat(place.seat, place.event);
+    return placeLabel({ ...place, seat: parts ? seatName(parts) : shortLabel(place.seat) });
+}
 
-/** Formats a list of seats and standing tickets, such as "C4–C9, D1, FLOOR × 3". Three or more consecutive seats of the
+/** Formats a list of seats and standing tickets, such as "Table 2, seats 3, 4; C4–C9, D1". @param {Place[]} places */
+export const placeNames = (places) => withTables(places, rangeNames);
+
+/** Formats seats in rows and standing tickets, such as "C4–C9, D1, FLOOR × 3". Three or more consecutive seats of the
  * same ticket type are merged into a range.
- * @param {{ seat: string, count?: number, type?: string }[]} places */
-export function placeNames(places) {
+ * @param {Place[]} places */
+function rangeNames(places) {
     // Group the seats into runs of consecutive seats. For C4 to C9, `first` is "C4", `last` is "C9", `prefix` is "C",
     // `number` is 9 and `size` is 6. Standing tickets form a run of size 0, which is never extended.
     /** @type {{ first: string, last: string, prefix: string, number: number, size: number, type?: string }[]} */
@@ -132,7 +160,7 @@ export function placeNames(places) {
     }
     return runs.map(({ first, last, size, type }) => {
         if (size < 2) return first; // A single seat, or standing tickets.
-        const lastName = type ? `${shortSeats(last)} (${type})` : shortSeats(last);
+        const lastName = type ? `${shortLabel(last)} (${type})` : shortLabel(last);
         if (size === 2) return `${first}, ${lastName}`;
         // Show the ticket type only once, as in "C4–C9 (child)". U+2060 prevents a line break at the dash.
         return `${first.replace(` (${type})`, "")}\u2060–\u2060${lastName}`;

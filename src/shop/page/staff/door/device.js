@@ -6,7 +6,7 @@
  * - The device uploads its scans before it believes anything that the cluster says about a ticket. */
 
 /** @typedef {{ hash: string, old?: string, seat: string, type?: string, gate?: string, pending?: true, at?: number,
- *   door?: string, by_name?: true, old_seat?: string }} Ticket */
+ *   door?: string, by_name?: true, old_seat?: string, at_table?: import("../../shared/seat_names.js").Parts }} Ticket */
 /** @typedef {{ key: string, tickets: Ticket[], card?: string, balance?: number, currency?: string }} DoorOrder */
 /** `ended` is set when the device may no longer admit offline. `listedAt` and `fullAt` are the cluster's times of the last
  * list and the last full list, and `skew` is how far its clock is ahead at most. If the device's time lagged, an undo would

@@ -1,6 +1,7 @@
 /* The results and the status that the door can show without a network. */
 import { announce, h } from "../../shared/dom.js";
 import { money } from "../../shared/money.js";
+import { noteSeats } from "../data/table_seats.js";
 import { placeName, shortSeats, shortTime } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { errorBox } from "../parts/problem.js";
@@ -55,6 +56,7 @@ export function offlinePanel(verdict, device) {
     if (verdict.kind === "unknown") return resultPanel("stop", t("not-listed"), h("p", null, t("not-listed-text")));
     if (verdict.kind === "void") return resultPanel("stop", t("void"), h("p", null, t("void-text")));
     const { kind, ticket, order } = verdict;
+    noteSeats("", order.tickets.map((one) => [one.seat, one.at_table]));
     if (kind === "used") return resultPanel("stop", t("already"), usedLine(ticket));
     if (kind === "gate") return gatePanel(ticket.gate ?? "");
     const seat = h("p", { class: "who" }, h("strong", null, placeName(ticket)));

@@ -6,6 +6,7 @@ import { localized } from "../../shared/text.js";
 import { actionButton } from "../counter/fields.js";
 import { fetchEvent, fetchEvents } from "../data/ask.js";
 import { fetchLayout } from "../data/layout.js";
+import { noteMap } from "../data/table_seats.js";
 import { shortSeats } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { poll } from "../parts/go.js";
@@ -44,6 +45,7 @@ export function seatPicker(spec, valueOf) {
                 map.select(picked);
                 status.textContent = summary.textContent = pickedText();
             } });
+        noteMap(id, map.seats.values());
         const stopPolling = poll(2000, async () => {
             if ((await fetchEvent(id)).chart === chart) return;
             picked = [];

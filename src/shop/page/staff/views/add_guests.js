@@ -4,6 +4,7 @@ import { announce, fill, h } from "../../shared/dom.js";
 import { field, menu } from "../../shared/form.js";
 import { actionButton } from "../counter/fields.js";
 import { dryRun, fetchEvent, runCommand } from "../data/ask.js";
+import { findTables } from "../data/seat_names.js";
 import { categoryName, dateAndTime, placeNames, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
@@ -111,6 +112,7 @@ export async function openAddGuests(id) {
             list.value = "";
             navigate(staffUrl("events", id, "list"));
         });
+        await findTables(planned.guests.flatMap((/** @type {Guest} */ guest) => guest.seats), id);
         fill(result, guestTable(planned.guests, [event, ...dates]), omissions(planned), errorSlot,
             h("div", { class: "line" }, hasChanges || planned.tickets > 0 ? book : label));
         announce(label);

@@ -6,6 +6,7 @@ import { actionButton } from "../counter/fields.js";
 import { can } from "../data/access.js";
 import { runCommand, fetchEvents } from "../data/ask.js";
 import { nameOf } from "../data/contacts.js";
+import { findTables } from "../data/seat_names.js";
 import { dateAndTime, placeNames, startOf, statusName, ticketOf, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { navigate, staffUrl } from "../parts/go.js";
@@ -57,8 +58,12 @@ function orderCells(order, events) {
     return [eventCell, seatsCell, statusCell, order.price > 0 ? money(order.price, order.currency) : ""];
 }
 
-/** Returns the events that a list of orders refers to. @param {Row[]} orders */
-const eventsOf = (orders) => fetchEvents(orders.map((order) => order.seats[0]?.event));
+/** Fetches what `orderCells` needs, and returns the events that the orders refer to. @param {Row[]} orders */
+async function eventsOf(orders) {
+    const [events] = await Promise.all([fetchEvents(orders.map((order) => order.seats[0]?.event)),
+        findTables(orders.flatMap((order) => order.seats))]);
+    return events;
+}
 
 /** Searches for a text, which may be a scanned ticket URL, and returns the results with a button for the next page.
  * @param {string} text */

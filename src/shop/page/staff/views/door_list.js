@@ -7,6 +7,7 @@ import { can } from "../data/access.js";
 import { fetchAll, fetchEvent, fetchTotals, runCommand } from "../data/ask.js";
 import { csv, decimal, download } from "../data/csv.js";
 import { nameOf } from "../data/contacts.js";
+import { findTables } from "../data/seat_names.js";
 import { timeOfDay, dateAndTime, placeLabel, placeNames, startOf, statusName, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
@@ -126,6 +127,7 @@ export async function open({ params: [id], query }) {
         // The server sends the list page by page, oldest sale first. Any other sort order needs the whole list.
         if (!text && sort.value !== "sale") await list.loadAll();
         const { entries, complete } = text ? await list.find(text) : list;
+        await findTables(entries.flatMap((entry) => entry.seats), id);
         if (started !== generation) return;
         fill(body, [...entries].sort(COMPARATORS[sort.value]).map((entry) => rowOf(entry, id)));
         table.hidden = entries.length === 0;

@@ -2,6 +2,7 @@
 import { announce, fill, h } from "../../shared/dom.js";
 import { can } from "../data/access.js";
 import { fetchAll, fetchEvents, runCommand } from "../data/ask.js";
+import { findTables } from "../data/seat_names.js";
 import { dateAndTime, shortSeats, shortTime, startOf, titleOf } from "../data/words.js";
 import { useWords } from "../parts/assets.js";
 import { poll, staffUrl } from "../parts/go.js";
@@ -65,6 +66,7 @@ export async function openGates(event) {
         releaseForm.hidden = taken.length === 0;
         if (plan.conflicts !== shownConflicts) { // Drawing the links again would lose the focus.
             const conflicts = await fetchAll("usher:door-conflicts", { event });
+            await findTables(conflicts, event);
             fill(conflictList, table(["ticket", "entered", "problem"], conflicts.map(conflictCells)));
             shownConflicts = plan.conflicts;
         }

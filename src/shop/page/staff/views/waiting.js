@@ -6,6 +6,7 @@ import { actionButton, focusFault, phoneFault, textField } from "../counter/fiel
 import { can } from "../data/access.js";
 import { runCommand, fetchAll, fetchEvent } from "../data/ask.js";
 import { contactOf, nameOf, newCustomer } from "../data/contacts.js";
+import { findTables } from "../data/seat_names.js";
 import { placeNames, shortTime, titleOf } from "../data/words.js";
 import { useStyles, useWords } from "../parts/assets.js";
 import { eventHeaderWithCounts } from "../parts/event_bar.js";
@@ -97,6 +98,7 @@ export async function open({ params: [id] }) {
             runCommand("orders", { event: id, status: "held", limit: HOLDS_MAX })]);
         // When the server holds seats for a customer from the waiting list, it sets `waited_since` on the order.
         const offered = holds.filter((/** @type {Order} */ order) => order.metadata?.waited_since);
+        await findTables(offered.flatMap((/** @type {Order} */ order) => order.seats));
         if (shown === JSON.stringify([list, offered])) return; // Drawing the rows again would lose the focus.
         shown = JSON.stringify([list, offered]);
         summary.textContent = list.length === 0 ? t("wait-empty") : t("wait-summary", { count: list.length,

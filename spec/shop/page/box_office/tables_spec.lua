@@ -1,0 +1,27 @@
+-- Labels: slow
+--- Tests a club with numbered tables in a real browser.
+local json = require "cjson"
+local play = require "spec.shop.page.support.play"
+local theatre = require "spec.shop.page.support.theatre"
+
+describe("a club with tables", function()
+    local c
+    setup(function()
+        c = theatre.open { n = 1, mail = true }
+        theatre.install(c, "extras")
+        c:must(1, "add-chart", "cellar", "table,seats\n1,4\n2,6\n3,6\n")
+        c:must(1, "set-price-list", "club", json.encode { currency = "EUR", prices = { default = "24" },
+            types = { { name = "Student", prices = { default = "15" } } } })
+        c:must(1, "add-production", "club", "--title", "Laughs", "--chart", "cellar", "--zone", "UTC")
+        c:must(1, "add-dates", "club", "2099-03-05 20:00", "2099-03-06 20:00")
+        c:must(1, "set-production", "club", "--status", "published")
+        c:must(1, "set-extra", "dated", "Pizza", "900", "EUR", "--shop", "tickets")
+        c:must(1, "set-extra", "gift", "Gift card", "500", "EUR")
+    end)
+    teardown(function() c:close() end)
+
+    it("calls a table a table", function() play(c, "staff/tables", "names") end)
+    it("takes no money on Enter in any field of the basket", function() play(c, "staff/tables", "enter") end)
+    it("cancels one of two extras", function() play(c, "staff/tables", "onePizza") end)
+    it("keeps the ID of a renamed ticket type", function() play(c, "staff/tables", "rename") end)
+end)
