@@ -62,4 +62,11 @@ return {
         from = "len <= TRANSACTION_BYTES_MAX", to = "len / 2 <= TRANSACTION_BYTES_MAX",
         spec = "spec/policy/sandbox/every_context_spec.lua", case = "runs out of room halfway",
     },
+    {
+        name = "rehearsal-ignores-keys", breaks = "a rehearsal compares stored data",
+        file = "src/policy/trial/rehearse_writes.c",
+        from = "    case EFFECT_KV_SET: add_key(w, s, f); break;\n",
+        to = "    case EFFECT_RESULT: add_key(w, s, f); break;\n",
+        spec = "spec/functional/policies/rehearse_evidence_spec.lua", case = "reports other_data",
+    },
 }

@@ -74,8 +74,8 @@ end
 --- Says how much the replayed requests prove.
 local function evidence(report)
     local sales = report.sales or 0
-    if sales > 0 then return ("%d of them %s"):format(sales, sales == 1 and "was a sale" or "were sales") end
-    if (report.holds or 0) > 0 then return "none of them was a completed sale" end
+    if sales > 0 then return "the rehearsal covered " .. counted(sales, "sale") end
+    if (report.holds or 0) > 0 then return "the rehearsal covered holds, but no sale" end
     return "none of them was a sale, so the rehearsal says nothing about sales"
 end
 

@@ -72,7 +72,9 @@ describe("plugin rehearse", function()
             c.dir .. "/club", "-w", "json" }, { seconds = SECONDS })
         assert.equal(1, status, err)
         assert.matches("the migration fails: .*the record 'm2777' of the kind member: .*plugin.lua:1:.*'euros'", err)
-        assert.equal(json.decode(out).requests, json.decode(out).same)
+        local report = json.decode(out)
+        -- The first request has found nothing to migrate, so its records are compared.
+        assert.same({ report.requests - 1, "fill 1" }, { report.same, report.examples[1].command })
         assert.equal(1, c:must(1, "plugins", "club").revision)
     end)
 

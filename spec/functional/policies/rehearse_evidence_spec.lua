@@ -126,6 +126,24 @@ describe("the evidence of a rehearsal", function()
         end)
     end)
 
+    it("compares a plugin's records", function()
+        local function plugin(points)
+            return json.encode { ["plugin.lua"] = ([[return plugin { name = "club", usher = "0.8",
+                records = { account = {} },
+                hooks = { booked = function(tx, order) tx:records "account":put(order.customer, { n = %d }) end } }]])
+                :format(points) }
+        end
+        c:must(1, "install-plugin", plugin(1), "--yes")
+        finally(function() c:must(1, "plugin", "remove", "club", "--purge") end)
+        process.wait_for("the plugin runs", 30, function()
+            c:must(1, "cancel", c:must(1, "book", "e", "uma", "A1").order)
+            return c:must(1, "plugin-records", "club", "account").records[1]
+        end)
+        local report = c:must(1, "plugin", "rehearse", plugin(2), "--quick", "--last", "2")
+        assert.equal(1, report.other_data.count)
+        assert.equal("the data of the plugin club is different", report.examples[1].change)
+    end)
+
     it("does not blame a plugin for the leak of an earlier policy", function()
         c:must(1, "deploy-policy", [[local kept = {}
             return policy { price = function() for i = 1, 30 do kept[#kept + 1] = ("x"):rep(1000000 + i) end

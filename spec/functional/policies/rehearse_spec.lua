@@ -141,6 +141,7 @@ describe("policy rehearse", function()
         local function counted(default, verb) return rehearse(1, prices:format(default, verb), "--last", "3") end
         assert.same({ count = 1, seats = 2, money = 6000 }, counted(1000, '"confirm"').refused_now)
         assert.same({ count = 2, seats = 0, money = 0 }, counted(1000, '"reseat"').refused_now)
+        c:must(1, "move", bob, "B2", "A6") -- A move to an equal seat would keep its price.
         assert.same({ count = 1, seats = 0, money = 100 }, counted(1100, '"extend"').other_price)
     end)
 

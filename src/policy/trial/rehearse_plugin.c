@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/json_find.h"
 #include "policy/plugins/plugin_store.h"
 
 static const struct policy_user admin = { .access = ACCESS_ADMIN };
@@ -44,6 +45,7 @@ static bool run_on_plugins(struct plugin_candidate *p, const char *command, cons
 {
     struct span names = p->o->plugin, name;
     bool is_off, wrote = false;
+    p->is_migrating = false;
     while (take_name(&names, &name, &is_off)) {
         if (is_off) {
             continue;
@@ -52,7 +54,10 @@ static bool run_on_plugins(struct plugin_candidate *p, const char *command, cons
         if (!run(p->copy, argv, word != NULL ? 3 : 2)) {
             return false;
         }
+        struct span done;
         wrote |= p->copy->response.wrote;
+        p->is_migrating |=
+            json_find(buf_span(&p->copy->response.json), "done", &done) && span_is(done, "false");
     }
     p->copy->response.wrote = wrote;
     return true;
@@ -139,7 +144,7 @@ bool plugin_candidate_enter(struct plugin_candidate *p, bool migrates)
     if (p->record.len == 0 || !put_records(p) || !migrate(p, "--restart")) {
         return false;
     }
-    p->changes_format = p->copy->response.wrote;
+    p->changes_format = p->is_migrating;
     if (migrates) {
         (void)migrate(p, NULL); /* plugin_candidate_migrate() reports a faulty migration. */
     }

@@ -11,6 +11,7 @@ struct plugin_candidate {
     struct state_copy *copy;
     uint64_t loaded_for; /* A hash of what the installation depends on, or 0 before the first. */
     struct buf record;   /* A byte and each plugin's record, or nothing if installing failed. */
+    bool is_migrating;   /* After the latest step, a plugin's migration is unfinished. */
     bool changes_format; /* The latest plugin_candidate_enter() has started a migration. */
 };
 

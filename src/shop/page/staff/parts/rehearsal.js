@@ -33,8 +33,8 @@ const withoutMetadata = (command) => command.replace(/--metadata (\{([^{}]|\{[^{
 
 /** Returns the table row for a past request that a new policy would have handled differently. `was` is the request's
  * real outcome, and `now` is its outcome under the new policy.
- * @param {{ command: string, was: string, now: string, message?: string }} request */
-function exampleRow({ command, was, now, message }) {
+ * @param {{ command: string, was: string, now: string, message?: string, change?: string }} request */
+function exampleRow({ command, was, now, change, message = change }) {
     return h("tr", null, h("td", { class: "request" }, withoutMetadata(command)),
         h("td", null, t(was === "granted" ? "accepted" : "rejected")),
         h("td", null, t(now === "granted" ? "accepted" : "rejected"),
@@ -46,7 +46,7 @@ function exampleRow({ command, was, now, message }) {
  * @param {boolean} [isPlain] Whether to give the reasons in sentences, and fold the names of rules and the commands away. */
 export function rehearsalReport(report, currency, isPlain) {
     const differences = KINDS.filter((kind) => report[kind]?.count > 0);
-    const isAllSame = differences.length === 0 && !report.policy_failed;
+    const isAllSame = report.same === report.requests && !report.policy_failed;
     const head = report.requests === 0 ? t("no-requests")
         : t(isAllSame ? "all-same" : "some-same", { count: report.requests, same: report.same });
     /** @type {{ rule: string, count: number }[]} */
