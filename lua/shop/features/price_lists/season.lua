@@ -2,6 +2,7 @@
 --- corrected order with the quote for selling it so, and knows nothing about the commands that sell.
 local collections = require "base.collections"
 local line_sources = require "base.line_sources"
+local notation = require "usher.test.season.notation"
 local requests = require "usher.test.season.requests"
 
 local PASS, VOUCHER = "CARNET", "PROMO"
@@ -168,7 +169,8 @@ local function correct_again(season, id, position, ...)
     return true
 end
 
---- Each of these changes something that a sale has depended on. It gets a copy of the price list `show` to edit.
+--- Each of these changes something that a sale has depended on. It edits a copy of the price list `show`, or the
+--- words that define the voucher.
 local UPHEAVALS = {}
 
 function UPHEAVALS.cut(list) list.prices = { default = "7", best = "8" } end
@@ -176,7 +178,7 @@ function UPHEAVALS.rise(list) list.prices = { default = "77", best = "88" } end
 function UPHEAVALS.fee(list) list.fees = { { text = "Service", amount = "3.33", per = "ticket" } } end
 function UPHEAVALS.tax(list) list.taxes = { { text = "VAT", percent = 21, included = false } } end
 function UPHEAVALS.type(list) list.types = { { type = "junior", name = "Junior", prices = { default = "5" } } } end
-function UPHEAVALS.code(_, season) season:send("admin", SET_VOUCHER .. " --category nowhere") end
+function UPHEAVALS.code(_, voucher) voucher[#voucher + 1] = "--event=show-2" end
 
 local JUDGED_AGAIN = collections.set_of "unknown_ticket_type code_not_for_event code_not_for_category"
 
@@ -205,12 +207,15 @@ end
 local function move_equally(season, id, position, ...)
     season.detour_problem = nil
     local ticket, json = tickets_of(season, id)[tonumber(position)], require("usher.test.core").json
-    local list, text = season:read("usher:price-list", "show")
+    local list = season:read("usher:price-list", "show")
     if not (ticket and list and ticket.seat:find "%d$") then return false end
-    local changed = json.decode(text)
-    for _, name in ipairs { ... } do UPHEAVALS[name](changed, season) end
-    season:send("admin", { "set-price-list", "show", json.encode(changed) })
-    local has_moved, problem = move_along_row(season, id, ticket)
+    local text = json.encode(list.definition)
+    local changed, voucher, has_moved, problem = json.decode(text), notation.words(SET_VOUCHER), false, nil
+    for _, name in ipairs { ... } do UPHEAVALS[name](changed, voucher) end
+    if season:send("admin", { "set-price-list", "show", json.encode(changed) }).ok
+        and season:send("admin", voucher).ok then
+        has_moved, problem = move_along_row(season, id, ticket)
+    end
     season:send("admin", { "set-price-list", "show", text })
     season:send("admin", SET_VOUCHER)
     season.detour_problem = problem and ("a move of %s to an equal seat %s"):format(id, problem)
@@ -297,8 +302,16 @@ local function correct(draw)
     return sale and collections.append({ "correct-sale", table.unpack(draw:pick(CORRECTIONS)) }, sale)
 end
 
+local occasions = {}
+for name in pairs(UPHEAVALS) do
+    occasions["a ticket moves to an equal seat after the upheaval " .. name] = function(step)
+        return step.words[1] == "move-equally" and (step.words[4] == name or step.words[5] == name)
+    end
+end
+
 ---@type SeasonPart
 return {
+    occasions = occasions,
     setup = { "set-code " .. PASS .. " pass --uses 12", SET_VOUCHER },
     actions = { ["correct-sale"] = correct_sale, ["correct-again"] = correct_again, ["move-equally"] = move_equally },
     moves = { ["correct a sale"] = correct, ["correct a ticket again"] = correct_twice,
