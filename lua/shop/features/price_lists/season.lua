@@ -176,11 +176,12 @@ local UPHEAVALS = {}
 function UPHEAVALS.cut(list) list.prices = { default = "7", best = "8" } end
 function UPHEAVALS.rise(list) list.prices = { default = "77", best = "88" } end
 function UPHEAVALS.fee(list) list.fees = { { text = "Service", amount = "3.33", per = "ticket" } } end
-function UPHEAVALS.tax(list) list.taxes = { { text = "VAT", percent = 21, included = false } } end
+function UPHEAVALS.tax(list) list.taxes = { { text = "VAT", percent = 19, included = false } } end
 function UPHEAVALS.type(list) list.types = { { type = "junior", name = "Junior", prices = { default = "5" } } } end
 function UPHEAVALS.code(_, voucher) voucher[#voucher + 1] = "--event=show-2" end
 
-local JUDGED_AGAIN = collections.set_of "unknown_ticket_type code_not_for_event code_not_for_category"
+-- A step has only the message of its rejection.
+local JUDGED_AGAIN = { "there is no ticket type", "the code is not valid for", "the code is valid only for" }
 
 --- Moves a ticket to a free seat of its row. Returns whether it has, and what is wrong.
 local function move_along_row(season, id, ticket)
@@ -197,8 +198,9 @@ local function move_along_row(season, id, ticket)
             end
             return true, after.uses ~= before.uses and ("has changed the uses of codes to %s"):format(after.uses) or nil
         end
-        local reason = step and step.text:match '"reason":"([%w_]+)"'
-        if JUDGED_AGAIN[reason] then return false, "is rejected with " .. reason end
+        for _, message in ipairs(step and JUDGED_AGAIN or {}) do
+            if step.text:find(message, 1, true) then return false, "is rejected: " .. step.text end
+        end
     end
     return false
 end
