@@ -48,6 +48,7 @@ local LEVELS = {
     stepped_removals = 7, -- An older leader would forget the orders that earlier steps have cancelled.
     stepped_renamings = 7, -- An older leader would leave the old name of a hall on its dates.
     timed_sales = 6, -- An older leader would ignore a ticket type's end, a fee's channel and a sale after the start.
+    uncancel = 9, -- An older node cannot read the order field `cancellation`.
     used_twice = 6, -- `carry-over` finds and stores what two histories have both used.
 
     -- Every write has these (FEATURE_LEVEL_MIN), but released copies of commands ask for them.

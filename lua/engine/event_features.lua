@@ -45,7 +45,7 @@ local feature_files = require "base.feature_files"
 ---@field refunding_deposit? fun(tx: Tx, order: Order, part: RemovalPart): function?
 ---@field restoring_order? fun(tx: Tx, order: Order, part: RemovalPart): function? Encloses all of the steps below.
 --- Encloses tx:reinstate. For a deposit, the result is not called.
----@field reinstating? fun(tx: Tx, order: Order, part: RemovalPart, event: Event): function?
+---@field reinstating? fun(tx: Tx, order: Order, part: RemovalPart, event?: Event): function?
 --- Returns a function that calls `move`, which gives the order its seats back.
 ---@field wrap_move? fun(order: Order, part: RemovalPart, move: function): function
 --- Pays `amount` again if the refund `entry` went to the feature's own means of payment.
@@ -54,7 +54,8 @@ local feature_files = require "base.feature_files"
 ---@field accept_late_payments? fun(tx: Tx, order: Order, part: RemovalPart, removal: Removal) Its jobs are not dropped.
 
 ---@class OrderCancelling
----@field removal? Removal The event's record, if the cancellation can be undone.
+---@field removal? Removal The event's record, if its cancellation can be undone.
+---@field is_undoable boolean It is also true if a customer cancels a whole booking, which has no `removal`.
 ---@field loses_all_tickets boolean
 
 return feature_files.caller "event"

@@ -103,7 +103,7 @@ local LAYOUTS = {
 for names, shared in pairs {
     ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,
     ["pay refund correct-method"] = ORDER,
-    ["move-free change-type set-price goodwill waive-price waive-fee waive-refund correct-tax"] = ORDER,
+    ["move-free change-type set-price goodwill waive-price waive-fee waive-refund correct-tax uncancel"] = ORDER,
     ["keep-house-seats release-house-seats"] = layout("dates count skipped already index", "index"),
     ["add-event set-event open-event close-event"] = EVENT,
     ["block unblock"] = layout "event status seats index reason",

@@ -113,7 +113,7 @@ local function cancel(tx, removal, event, order, options)
         end
     end
     local after_cancelling = event_features.each("cancelling_order", tx, order, part,
-        { removal = removal, loses_all_tickets = loses_all_tickets })
+        { removal = removal, is_undoable = removal ~= nil, loses_all_tickets = loses_all_tickets })
     local refunds = recent_refunds(tx, order)
     part.jobs = hold_jobs(tx, removal, function()
         event_features.each("end_payments", tx, order, part, removal)
@@ -305,10 +305,15 @@ local function note_undone(tx, event, order, at, kept)
 end
 
 ---@param part RemovalPart
-local function reinstate(tx, event, order, part)
-    local options = { at = part.at, after = part.after, last = part.last, undone = part.undone,
+local function reinstate_options(tx, order, part)
+    return { at = part.at, after = part.after, last = part.last, undone = part.undone,
         unpaid = part.deposit ~= nil or part.cards ~= nil,
         pay_again = function(refunds) pay_again(tx, order, part, refunds) end }
+end
+
+---@param part RemovalPart
+local function reinstate(tx, event, order, part)
+    local options = reinstate_options(tx, order, part)
     local after_reinstating = event_features.each("reinstating", tx, order, part, event)
     if part.deposit then
         tx:reinstate(order, nil, part.kept, options)
@@ -337,6 +342,25 @@ local function reinstate(tx, event, order, part)
         tx:extend(order, held_until, { rules = false })
     end
     event_features.each("reopen_payments", tx, order, part)
+end
+
+--- Undoes the customer's cancellation of a whole booking, whose events still exist.
+---@param tx Tx
+---@param order Order
+---@param part RemovalPart
+---@param change fun() Changes the order's price before its payments are restored.
+function M.reinstate_booking(tx, order, part, change)
+    local event = order.seats[1] and order.seats[1].event
+    local after_reinstating = event_features.each("reinstating", tx, order, part, event)
+    if not part.no_refund then
+        local refunds = assert(tx:order_field(order, "refunds"))
+        table.remove(refunds)
+        tx:set_order_field(order, "refunds", refunds)
+    end
+    local options = reinstate_options(tx, order, part)
+    options.add_places = change
+    tx:reinstate(order, event or true, assert(part.kept), options)
+    after_reinstating()
 end
 
 --- Drops held jobs, except those about a refund to an order that is still owed money.

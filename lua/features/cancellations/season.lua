@@ -17,4 +17,4 @@ end
 
 ---@type SeasonPart
 return { needs = { "schedule", "removals" }, moves = { ["end one event of an order"] = end_one_event },
-    undone_by = { ["cancel-event"] = "uncancel-event", ["remove-event"] = "restore-event" } }
+    undone_by = { ["cancel-event"] = "uncancel-event", ["remove-event"] = "restore-event", cancel = "uncancel" } }

@@ -108,7 +108,11 @@ local function has_started_job(tx, order, queue, wait_ends)
     return false
 end
 
-local function reject_started_refund(tx, order)
+--- Returns whether a payment provider may already have been asked for the refund that the order is owed.
+---@param tx Tx
+---@param order Order
+---@return boolean
+function M.is_refund_under_way(tx, order)
     local wait_ends, after = {}, nil
     repeat
         local removals
@@ -120,11 +124,9 @@ local function reject_started_refund(tx, order)
     until not after
     for _, queue in ipairs(tx:job_queues()) do
         local makes_refunds = order_features.attempts.makes_refunds(queue.queue)
-        if makes_refunds and has_started_job(tx, order, queue.queue, wait_ends) then
-            deny { code = "CONFLICT", message = "the refund is already on its way to the payment provider",
-                hint = "wait until it has been made, and take the money as a new payment" }
-        end
+        if makes_refunds and has_started_job(tx, order, queue.queue, wait_ends) then return true end
     end
+    return false
 end
 
 --- Keeps `amount` of the refund that the order is owed. The refund's job then finds nothing to pay. The money first
@@ -134,7 +136,10 @@ end
 ---@param amount integer
 ---@param source string The source of the new line.
 function M.waive_refund(tx, order, amount, source)
-    reject_started_refund(tx, order)
+    if M.is_refund_under_way(tx, order) then
+        deny { code = "CONFLICT", message = "the refund is already on its way to the payment provider",
+            hint = "wait until it has been made, and take the money as a new payment" }
+    end
     local debt = order.status == "booked" and math.min(order.balance, amount) or 0
     tx:waive_refund(order, amount, WAIVED_REFUND, source)
     if debt > 0 then tx:waive(order, debt, nil, WAIVED_REFUND) end

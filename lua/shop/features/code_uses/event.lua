@@ -31,7 +31,7 @@ function M.cancelling_order(tx, order, part, cancelling)
     end
     part.codes = cancelling.loses_all_tickets and unless_empty(codes) or nil
     part.shared_codes = part.terms and not part.codes and unless_empty(codes) or nil
-    if removal then part.cards = unless_empty(gift_cards.of(tx, order)) end
+    if cancelling.is_undoable then part.cards = unless_empty(gift_cards.of(tx, order)) end
     local issued, note_refills = sold_items.watch_waiting(tx, order), cancelled_cards.watch(tx, part.cards or {})
     return function()
         part.credits, part.issued = credits(), issued()

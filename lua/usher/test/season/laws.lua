@@ -139,6 +139,8 @@ local function is_undone(season, step, following)
         and step.words[2] == following.words[2]) then
         return false
     end
+    local names_order = season.views[step.words[2]] ~= nil
+    if names_order and step.changed[2] then return false end -- An undo of one order restores no other.
     local held_again = {} -- The number of seats.
     for _, change in ipairs(following.changed) do
         held_again[change.id] = (change.now.order or {}).status == "held" and #change.now.order.seats

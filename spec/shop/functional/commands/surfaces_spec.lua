@@ -90,7 +90,7 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
     correct-tax wrong-taxes add-guests find-seats withdraw-seat add-note order-notes close-till till-counts tills
     guest-share
     move-free change-type set-price goodwill waive-fee waive-refund set-package packages remove-package sell-package
-    set-hall change-hall waive-price correct-method
+    set-hall change-hall waive-price correct-method uncancel
     set-item remove-item items sell-items add-items cancel-items gift-cards early-access
     removed-events restore-event join place waiting-room set-waiting-room draw verify-draw]]
 

@@ -170,6 +170,10 @@ describe("the examples of commands", function()
         must("set-code", "SPRING", "access")
     end
     PREPARE.collect, PREPARE.goodwill, PREPARE["waive-refund"] = PREPARE.pay, PREPARE.pay, PREPARE.refund
+    PREPARE.uncancel = function(words)
+        PREPARE.pay(words)
+        must("cancel", words["7H2K"])
+    end
     PREPARE["correct-method"] = function(words)
         PREPARE.pay(words)
         must("pay", words["7H2K"], "--method", "cash")

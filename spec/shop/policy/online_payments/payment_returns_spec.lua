@@ -32,6 +32,13 @@ describe("a payment provider", function()
             assert.same({}, house:grants "plugin-keys acme refunding/".keys)
         end
 
+        it("lets nobody take the cancellation back", function()
+            house:grants("cancel " .. order)
+            house:refuses("uncancel " .. order, { reason = "refund_made" })
+            house:run_jobs()
+            house:refuses("uncancel " .. order, { reason = "refund_made" })
+        end)
+
         it("lets nobody pay it in cash too, however long it takes", function()
             house:grants("cancel " .. order)
             house:run_jobs()

@@ -7,7 +7,7 @@ local M = { FOLDER = "spec/shop/policy/seasons/saved" }
 
 local CLOSING_MOVES = { twin = true, ["wind-up"] = true }
 local UNDOES = { ["uncancel-event"] = "cancel-event", ["uncancel-production"] = "cancel-production",
-    ["restore-event"] = "remove-event" }
+    ["restore-event"] = "remove-event", uncancel = "cancel" }
 
 --- Returns the commands of the moves, without repetitions in a row. An undo stands for what it undoes too.
 local function commands_of(moves)

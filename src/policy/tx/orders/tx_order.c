@@ -336,6 +336,17 @@ int finish_try(lua_State *L)
     return 1;
 }
 
+/* Prepares the cancellation of the whole booking `id`, so that it can be taken back. Pushes the
+ * function to call afterwards, or nil. [-0, +1] */
+static void push_undo_recorder(lua_State *L, struct span id)
+{
+    vm_push_builtin_function(L, "features.cancellations.cancelled_bookings", "watch");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    object_push_order(L, id);
+    lua_pushinteger(L, vm_of(L)->billing.ledger_before);
+    lua_call(L, 3, 1);
+}
+
 /* Ends the order, or removes only some seats and items from it. It then runs the hook for that
  * status, unless only items were removed, and records any refund. */
 static int finish(lua_State *L, int final_status, const char *method)
@@ -359,8 +370,14 @@ static int finish(lua_State *L, int final_status, const char *method)
     }
     bool is_customers = o->status == ORDER_BOOKED && !options.venue;
     bool loses_tickets = may_finish && (has_seats || !removes_items);
-    int64_t change_fees = 0;
     bool returns_tickets = is_customers && loses_tickets && options.fee && !options.force;
+    int undo_recorder = 0;
+    if (returns_tickets && (!has_seats || selects_all_tickets(L, o))) {
+        push_undo_recorder(L, id);
+        undo_recorder = lua_isnil(L, -1) ? 0 : lua_gettop(L);
+        o = vm_order(L, id);
+    }
+    int64_t change_fees = 0;
     if (returns_tickets && return_fees_apply(L, o)) {
         change_fees = return_fees_cancel(L, FINISH_ORDER, FINISH_SEATS);
         o = vm_order(L, id);
@@ -439,6 +456,10 @@ static int finish(lua_State *L, int final_status, const char *method)
     money_refund_surplus(L, id, options.owed);
     if (returns_tickets && has_seats) {
         items_announce(L, id, "tickets_returned");
+    }
+    if (undo_recorder != 0) {
+        lua_pushvalue(L, undo_recorder);
+        lua_call(L, 0, 0);
     }
     return 1;
 }

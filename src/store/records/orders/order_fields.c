@@ -81,6 +81,10 @@ static const struct order_field_def definitions[ORDER_FIELDS_END] = {
      * not with its order. */
     [21] = { "return_terms", SHAPE_TICKETS, 0, 9, {
         { "least", COLUMN_OPTIONAL_INT }, { "sold_at", COLUMN_OPTIONAL_INT } } },
+    /* What `uncancel` needs to restore a cancelled booking. See
+     * `lua/features/cancellations/cancelled_bookings.lua`. */
+    [22] = { "cancellation", SHAPE_ROW, PERSONAL | NOT_COPIED_BY_SPLIT, 9, {
+        { "part", COLUMN_JSON } } },
 };
 /* clang-format on */
 

@@ -704,7 +704,7 @@ static int tx_reinstate(lua_State *L)
     enum { ORDER_ARG = 2, EVENT_ARG, KEPT_ARG };
     object_check_tx(L);
     struct reinstate_options options = read_reinstate_options(L);
-    if (options.at_ms != 0 && !lua_isnil(L, EVENT_ARG)) {
+    if (options.at_ms != 0 && !lua_isnil(L, EVENT_ARG) && !lua_isboolean(L, EVENT_ARG)) {
         vm_push_span(L, vm_check_event(L, EVENT_ARG)->id);
         options.event = vm_to_span(L, -1);
     }

@@ -1,0 +1,178 @@
+--- Takes back the cancellation of a whole booking. Every such cancellation by a customer, whichever command or plugin
+--- makes it, notes in the order's field `cancellation` what event_orders.lua needs to restore the order.
+local capabilities = require "engine.capabilities"
+local deny = require("engine.policy").deny
+local deposits = require "features.payments.deposits"
+local event_features = require "engine.event_features"
+local event_orders = require "features.cancellations.event_orders"
+local kept_money = require "features.payments.kept_money"
+local parties = require "features.purchases.parties"
+local payment_methods = require "base.payment_methods"
+local plugins = require "engine.active_plugins"
+
+local M = {}
+
+local FIELD = "cancellation"
+
+---@class (partial) RemovalPart
+---@field tickets? integer How many tickets a cancelled booking had.
+---@field deposits? integer The sum of its deposits before the cancellation.
+---@field changed_party? boolean Whether the other parts of a split booking have got other prices.
+---@field began_after? integer The last ledger entry before the request, which may have charged fees first.
+
+local function ticket_count(order)
+    local count = 0
+    for _, place in ipairs(order.seats) do count = count + place.count end
+    return count
+end
+
+local function newest_entry(tx, order) return (table.remove(tx:ledger(order)) or {}).entry end
+
+local function price_of_others(tx, order)
+    local sum = 0
+    for _, other in ipairs(parties.bookings(tx, order)) do
+        if other ~= order then sum = sum + other.price end
+    end
+    return sum
+end
+
+--- Prepares the cancellation of a whole booking. tx_order.c calls it, and calls the result after the cancellation.
+---@param tx Tx
+---@param order Order
+---@param began_after integer The number of the last ledger entry before the request.
+---@return fun()?
+function M.watch(tx, order, began_after)
+    if not capabilities.has(tx, "uncancel") then return nil end
+    local part = { at = tx.now, after = newest_entry(tx, order), began_after = began_after,
+        waived = kept_money.waived_refunds(tx, order), tickets = ticket_count(order),
+        deposits = deposits.sum(tx, order) }
+    local kept, others, refunds = kept_money.total(order), price_of_others(tx, order), #(order.refunds or {})
+    local after_cancelling = event_features.each("cancelling_order", tx, order, part,
+        { is_undoable = true, loses_all_tickets = true })
+    return function()
+        after_cancelling()
+        if order.status ~= "cancelled" then return end
+        part.kept, part.last = kept_money.total(order) - kept, newest_entry(tx, order)
+        part.no_refund = #(order.refunds or {}) == refunds or nil
+        part.changed_party = price_of_others(tx, order) ~= others or nil
+        -- An order whose fields are full can still be cancelled.
+        tx:attempt(tx.set_order_field, tx, order, FIELD, { part = part })
+    end
+end
+
+local function refuse(reason, message, hint)
+    deny { code = "CONFLICT", reason = reason, message = message, hint = hint or "sell the seats again as a new order" }
+end
+
+--- Rejects the request unless the order's money is still as the cancellation has left it.
+---@param part RemovalPart
+local function check_money(tx, order, part)
+    local newest
+    for _, entry in ipairs(tx:ledger(order)) do
+        local method = payment_methods.of(entry.method)
+        local is_paid_out = entry.kind == "refund" and method.moves_money and not method.is_external
+        if is_paid_out and entry.entry > (part.after or 0) then
+            refuse("refund_made", "the refund has already been paid")
+        end
+        newest = entry
+    end
+    if newest and (newest.entry ~= part.last or newest.recorded_at ~= part.at) then
+        refuse("changed_since", "the order's bill or payments have changed since the cancellation")
+    end
+    if deposits.sum(tx, order) ~= part.deposits then
+        refuse("changed_since", "tickets of the order are or were on offer for resale")
+    end
+    if order.refund_owed > 0 and kept_money.is_refund_under_way(tx, order) then
+        refuse("refund_made", "the refund is already on its way to the payment provider")
+    end
+end
+
+---@param part RemovalPart
+local function check_events(tx, order, part)
+    -- Reading the event of a place raises an error if the event has been removed.
+    local events = {}
+    local exist = pcall(function()
+        for i, place in ipairs(order.seats) do events[i] = place.event end
+    end)
+    for _, item in ipairs(order.items) do
+        if item.event then events[#events + 1] = tx:event(item.event) or false end
+    end
+    for _, event in ipairs(events) do exist = exist and event and not event.attributes.cancelled end
+    if not exist or tx:order_field(order, "removed_places") then
+        refuse("event_gone", "an event of the order has been called off or removed", "restore the event first")
+    end
+    if ticket_count(order) ~= part.tickets then
+        refuse("changed_since", "the event has a new chart, which lacks seats of the order")
+    end
+end
+
+--- Returns the lines of the fees that the cancelling request has added: those of the terms, a wrapper or a plugin.
+---@param part RemovalPart
+local function fees_for_cancelling(tx, order, part)
+    local lines, fees, sale = tx:bill(order), {}, nil -- The request may also have sold tickets, with their own fees.
+    for _, line in ipairs(lines) do
+        if line.entry > part.began_after and not line.kept and not line.opening then
+            if line.kind == "ticket" and line.count > 0 then fees, sale = {}, line.entry end
+            local is_kept_fee = line.kind == "fee" and line.gross > 0 and not line.refundable
+            if is_kept_fee and line.entry ~= sale then fees[#fees + 1] = line end
+        end
+    end
+    return fees
+end
+
+local function total_of(order, text)
+    local sum = 0
+    for _, line in ipairs(order.lines) do
+        if line.text == text and not line.item then sum = sum + line.total end
+    end
+    return sum
+end
+
+--- Takes those fees off the order. What it had of the same name before, such as a fee for a change, stays.
+---@param fees BillLine[]
+local function remove_fees(tx, order, fees)
+    local texts, by_text = {}, {}
+    for _, fee in ipairs(fees) do
+        if not by_text[fee.text] then
+            texts[#texts + 1], by_text[fee.text] = fee.text, { amount = 0, source = fee.source }
+        end
+        by_text[fee.text].amount = by_text[fee.text].amount + fee.gross
+    end
+    for _, text in ipairs(texts) do
+        local before = order.price
+        if total_of(order, text) > 0 then tx:remove_line(order, { text = text }) end
+        local earlier = before - order.price - by_text[text].amount
+        if earlier > 0 then
+            tx:add_line(order, { text = text, amount = earlier, refundable = false, source = by_text[text].source })
+        end
+    end
+end
+
+--- Implements `uncancel`.
+---@param tx Tx
+---@param order Order
+---@return Order
+function M.take_back(tx, order)
+    capabilities.need(tx, "uncancel", "uncancel")
+    if order.status == "booked" then
+        refuse("already_booked", "the order is booked, and the cancellation of single tickets cannot be taken back",
+            "use add-seats to sell them again")
+    end
+    local part = order.status == "cancelled" and (tx:order_field(order, FIELD) or {}).part
+    if not part then
+        refuse("not_undoable", "only the cancellation of a whole booking can be taken back, and not one by the venue",
+            "use uncancel-event for an event that was called off; otherwise sell the seats again as a new order")
+    end
+    if part.changed_party then
+        refuse("changed_since", "the cancellation has changed the prices of other parts of a split booking")
+    end
+    check_events(tx, order, part)
+    check_money(tx, order, part)
+    local fees = fees_for_cancelling(tx, order, part)
+    tx:set_order_field(order, FIELD, nil)
+    event_orders.reinstate_booking(tx, order, part, function() remove_fees(tx, order, fees) end)
+    plugins.announce_restored(tx, order)
+    return order
+end
+
+return M

@@ -1,0 +1,110 @@
+--- `uncancel` takes back the cancellation of a whole booking.
+local priced = require "spec.shop.support.priced_house"
+
+local h
+before_each(function() h = priced.new() end)
+
+--- Returns all that a cancellation and its undo must leave as it was.
+local function standing()
+    local order, lines, codes = h:grants "order $o", {}, {}
+    for _, line in ipairs(h:grants "bill $o".lines) do
+        local key = ("%s %s %s %s"):format(line.kind, line.text, line.seat, line.kept)
+        lines[key] = (lines[key] or 0) + line.gross
+        if lines[key] == 0 then lines[key] = nil end
+    end
+    for _, code in ipairs(h:grants "codes") do codes[code.code] = code.used end
+    return { order.status, order.price, order.paid, order.balance, order.refund_owed or 0, order.refunds, order.lines,
+        lines, codes, order.seats[1] and h:grants "tickets $o".tickets }
+end
+
+local function comes_back(cancellation)
+    local before = standing()
+    h:grants(cancellation or "cancel $o")
+    h:grants("order $o", { status = "cancelled" })
+    h:grants "uncancel $o"
+    assert.same(before, standing())
+end
+
+describe("a booking comes back as it was", function()
+    for name, sale in pairs {
+        ["paid by card"] = "o = sell show-1 ann A1 A2=child FLOOR*2 --method card",
+        ["unpaid"] = "o = sell show-1 ann A1 --unpaid",
+        ["paid outside Usher"] = "o = book show-1 ann A1 show-2:A1",
+        ["given away"] = "o = sell show-1 ann A1 --method comp",
+        ["with a voucher"] = "set-code X voucher --amount 500\no = sell show-1 ann A1 --code X --method cash",
+        ["with a pass"] = "set-code X pass --uses 2\no = sell show-1 ann A1 A2 --code X --method cash",
+        ["with a gift card"] = "set-code X gift-card --amount 900\no = sell show-1 ann A1 --code X --method cash",
+        ["after a partial refund"] = "o = sell show-1 ann A1 A2 --method card\ncancel $o A2\nrefund $o",
+        ["with only items"] = [[set-item tea '{"name":"Tea","price":300,"currency":"EUR"}']]
+            .. "\no = sell-items ann tea --method cash",
+    } do
+        it(name .. ", also twice", function()
+            h:play(sale)
+            comes_back()
+            comes_back()
+        end)
+    end
+
+    it("after a cancellation by self-service, without its fee", function()
+        h:install("usher:self-service", { cancel_fee = 200 })
+        h:play "o = sell show-1 ann A1 A2 --method card"
+        comes_back "cancel-tickets $o all"
+    end)
+
+    it("as a subscription", function()
+        h:install "usher:subscriptions"
+        h:play "set-series all All default=70 show-1 show-2\no = sell-subscription all A1 --method card"
+        local card = h:grants "subscription $o".card
+        comes_back()
+        assert.same(card, h:grants "subscription $o".card)
+    end)
+
+    for _, payment in ipairs { "--method card", "--unpaid", "" } do
+        it("without the terms' fee for cancelling, but with that for a change: " .. payment, function()
+            h:deploy [[return policy { return_fee = function(_, ask) return ask.verb == "move" and 100 or 1500 end }]]
+            h:play(("o = book show-1 ann A1 A2 %s\nmove $o A1 A3"):format(payment))
+            comes_back()
+        end)
+    end
+
+    it("without a wrapper's fee", function()
+        h:deploy [[return policy { wrappers = { cancel = function(tx, req, proceed)
+            tx:add_line(req.order, { text = "Handling", amount = 500, refundable = false })
+            return proceed(req)
+        end } }]]
+        h:play "o = sell show-1 ann A1 --method card"
+        comes_back()
+    end)
+end)
+
+describe("uncancel", function()
+    before_each(function()
+        h:play "set-code X voucher --amount 500\no = sell show-1 ann A1 A2 --code X --method card\ncancel $o"
+    end)
+
+    it("refuses a booking that has lost only some tickets", function()
+        h:play "uncancel $o\ncancel $o A2"
+        h:refuses("uncancel $o", { reason = "already_booked" })
+    end)
+
+    for name, case in pairs {
+        ["a seat is taken"] = { "hold show-1 bob A2", code = "TAKEN" },
+        ["a seat is blocked"] = { "block show-1 A2", code = "TAKEN" },
+        ["the refund is paid"] = { "refund $o", reason = "refund_made" },
+        ["a kept fee is waived"] = { "waive-fee $o --reason kind", reason = "changed_since" },
+        ["the voucher is used up"] = { "book show-1 bob A5 --code X", reason = "code_used_up" },
+        ["the event is called off"] = { "cancel-orders show-1", code = "CONFLICT" },
+        ["the event is removed"] = { "remove-event show-1", reason = "event_gone" },
+    } do
+        it("refuses when " .. name, function()
+            h:grants(case[1])
+            h:refuses("uncancel $o", { code = case.code, reason = case.reason })
+        end)
+    end
+
+    it("refuses a hold, and a booking that the venue has cancelled", function()
+        h:play "p = hold show-2 bob A1\ncancel $p\nq = book show-2 bob A2\ncancel-orders show-2"
+        h:refuses("uncancel $p", { reason = "not_undoable" })
+        h:refuses("uncancel $q", { reason = "not_undoable" })
+    end)
+end)
