@@ -72,6 +72,12 @@ return {
         spec = "spec/functional/scripts/webhooks_spec.lua", case = "report an overflow", seconds = 300,
     },
     {
+        name = "webhook-ids-reused", breaks = "no message ID is used for two changes",
+        file = "src/net/webhooks/webhook.c",
+        from = "p->webhook->cluster_id ^ p->m.leader", to = "p->webhook->cluster_id",
+        spec = "spec/functional/scripts/webhook_gaps_spec.lua", case = "gets new IDs", seconds = 300,
+    },
+    {
         name = "checkpoint-passes-gap", breaks = "the next leader sends `missed` or the messages of a gap",
         file = "src/net/webhooks/send_ahead.c",
         from = "return m->gap_first != 0 ?", to = "return m->gap_first == UINT64_MAX ?",

@@ -62,6 +62,18 @@ return {
         spec = "spec/functional/scripts/deliveries_spec.lua", case = "match the log", seconds = 600,
     },
     {
+        name = "failed-commit-not-counted", breaks = "`missed` counts a commit whose call has failed",
+        file = "src/script/hooks/hooks.c",
+        from = "h->unhandled = h->failed_now ? h->unhandled : 0;", to = "h->unhandled = 0;",
+        spec = "spec/functional/scripts/lost_commits_spec.lua", case = "counts failed calls", seconds = 300,
+    },
+    {
+        name = "commits-overtake-restore", breaks = "a gap arrives in order with the commits",
+        file = "src/script/hooks/hooks.c",
+        from = "return gap != NULL && gap->payload->index < index;", to = "return gap != NULL && index == 0;",
+        spec = "spec/functional/scripts/lost_commits_spec.lua", case = "only after `restore`", seconds = 300,
+    },
+    {
         name = "late-undo-frees-jobs", breaks = "an undo that has begun holds the cancellation's jobs",
         file = "src/script/jobs/job_runner.c",
         from = '"holds_jobs", -1)', to = '"none", -1)',

@@ -401,9 +401,18 @@ static bool follow(struct commit_cursors *all, uint64_t index, uint64_t gap_end)
     return has_forked;
 }
 
-bool commit_cursors_follow(struct commit_cursors *all, uint64_t index)
+bool commit_cursors_follow(struct commit_cursors *all, uint64_t index, bool mine)
 {
-    return all->feed.scripts != NULL && follow(all, index, index - 1);
+    const struct scripts *s = all->feed.scripts;
+    if (s == NULL) {
+        return false;
+    }
+    /* The entry's own leader may have ended before it could run its handlers. */
+    const bool is_inherited = s->role == ROLE_LEADER && !mine && index > all->last_at_open;
+    for (const struct vm *vm = s->vms; vm != NULL && is_inherited; vm = vm->next) {
+        add_unhandled(vm->handlers, /*leader_only=*/true, 1);
+    }
+    return follow(all, index, index - 1);
 }
 
 bool commit_cursors_install(struct commit_cursors *all, uint64_t index)

@@ -56,7 +56,7 @@ void commit_cursors_reloaded(struct commit_cursors *all, uint64_t index);
 bool commit_cursors_want(const struct commit_cursors *all, bool mine);
 /* Call it for each entry that changes the store, before commit_cursors_put(). Returns true if the
  * entry shows that the saved cursors belong to another history. The handlers then get a gap. */
-bool commit_cursors_follow(struct commit_cursors *all, uint64_t index);
+bool commit_cursors_follow(struct commit_cursors *all, uint64_t index, bool mine);
 /* Like that, for a snapshot that has replaced the entries up to `index`. */
 bool commit_cursors_install(struct commit_cursors *all, uint64_t index);
 /* Has the contract of commit_feed_put(). */

@@ -232,7 +232,7 @@ void scripts_committed(struct scripts *s, uint64_t index, uint64_t term, struct 
         term == x->reported_term) { /* The first entry of this leader's term has committed. */
         announce_leader(s);
     }
-    if (entry.len > 0 && commit_cursors_follow(&x->cursors, index)) {
+    if (entry.len > 0 && commit_cursors_follow(&x->cursors, index, mine)) {
         x->seen = index - 1;
         announce_restore(s, index - 1);
     }

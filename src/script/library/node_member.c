@@ -7,6 +7,7 @@
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
 #include "script/fingerprints.h"
+#include "script/hooks/hooks.h"
 #include "script/library/library.h"
 #include "script/tasks/script_vm.h"
 
@@ -144,6 +145,8 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "is_replaced", (v->policy_state & STANDING_REPLACED) != 0);
     script_set_bool(L, "commits_late", (v->policy_state & COMMITS_LATE) != 0);
     script_set_bool(L, "commits_missed", (v->policy_state & COMMITS_MISSED) != 0);
+    script_set_bool(L, "script_failed", (v->policy_state & SCRIPT_FAILED) != 0);
+    script_set_bool(L, "handler_loops", (v->policy_state & HANDLER_LOOPS) != 0);
     script_set_bool(L, "sales_succeed", (v->policy_state & SALES_SUCCEED) != 0);
     script_set_bool(L, "sales_fail", (v->policy_state & SALES_FAIL) != 0);
     script_set_bool(L, "sales_rejected", (v->policy_state & SALES_REJECTED) != 0);

@@ -293,36 +293,6 @@ local function members_with_different_scripts(view)
     end
 end
 
---- Returns a report row for each script that has missed commits, and for each handler that is late. For other nodes,
---- only the kind of problem is known.
-function M.commit_handlers(view)
-    local rows = {}
-    for _, script in ipairs(view.node.scripts()) do
-        if script.gap then
-            rows[#rows + 1] = row("scripts", "warn", ("%s has missed the log entries %d to %d on this node"):format(
-                script.script, script.gap.first, script.gap.last),
-                "bring what it writes up to date from the current state; `scripts reload` ends this warning")
-        end
-        for _, handler in ipairs(script.handlers or {}) do
-            if handler.late then
-                rows[#rows + 1] = row("scripts", "warn", ("the commit handler at %s is %d entries behind on this node")
-                    :format(handler.at, handler.behind), "`scripts hooks` shows its progress", MAINTENANCE_MINUTES)
-            end
-        end
-    end
-    for _, member in ipairs(view.fresh) do
-        local function warn(problem, grace_minutes)
-            rows[#rows + 1] = row("scripts", "warn", ("on %s, %s"):format(member.address, problem),
-                "`doctor` on that node shows the details", grace_minutes)
-        end
-        if not member.self and member.vitals.commits_missed then warn "a script has missed log entries" end
-        if not member.self and member.vitals.commits_late then
-            warn("a commit handler is behind", MAINTENANCE_MINUTES)
-        end
-    end
-    return rows
-end
-
 --- Returns the report row about scripts that fail on this node or differ between members.
 function M.scripts(view)
     local first, other = members_with_different_scripts(view)
