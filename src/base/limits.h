@@ -571,9 +571,6 @@
  * WEBHOOK_IDLE_SAVE_MS. */
 #define WEBHOOK_TELL_MS           30000
 #define WEBHOOK_IDLE_SAVE_MS      3600000
-/* A webhook receiver that has missed messages gets a list of the affected events. If more than this
- * many events are affected, the receiver must reload all events instead. */
-#define MISSED_EVENTS_MAX         1000
 /* The disk space for undelivered webhook messages on each node, and again for commits that wait for
  * handlers. It is enough for 1.5 million messages of 700 bytes. When it is full, the oldest
  * messages are dropped and their receiver is notified. */
