@@ -43,20 +43,24 @@ local GUIDES = {
         .. "`command { ... }` in a policy or a node script, or try a new one at once after `scratch`. A policy's "
         .. "command with the name of a built-in one replaces or overrides it, whereas `help wrap-commands` shows how "
         .. "to add to one. `help command` has the fields and an example, and the guide is docs/program/commands.md." },
-    { "wrap-commands", "Change a built-in command with a wrapper, as for a cancellation fee. The wrapper gets the "
-        .. "request first, and calls `proceed` to run the command. `help WrapperSpec` shows how to add options, and "
-        .. "the guide is docs/program/commands.md.", example = [[
-local function with_fee(tx, req, proceed)
-    if req.order.status == "booked" then
-        tx:add_line(req.order, { text = "Cancellation fee", amount = 200,
-            refundable = false, seats = req.seats[1] and req.seats })
-    end
-    return proceed(req)
+    { "wrap-commands", "Change a built-in command with a wrapper. The wrapper gets the request first, and calls "
+        .. "`proceed` to run the command. `help WrapperSpec` shows how to add options, and the guide is "
+        .. "docs/program/commands.md.", example = [[
+local function counting(tx, req, proceed)
+    local count = (tx:get("extended") or 0) + 1
+    tx:set("extended", count)
+    return proceed(req), { extensions = count }
 end
-local function refuse() deny "use cancel" end
+return policy { wrappers = { extend = counting } }]] },
+    { "refund-terms", "Charge a cancellation fee or a change fee, or set a deadline for refunds. Every command and "
+        .. "plugin obeys the policy's `return_fee`. The guide is docs/program/prices.md.", example = [[
+local rules = require "usher.rules"
 return policy {
     price = function() return 2500 end,
-    wrappers = { cancel = with_fee, ["cancel-seat"] = refuse, release = false },
+    return_fee = rules.fee_schedule {
+        cancel = { { to = "-48h", price = 200 }, { to = "-4h", percent = 50 } },
+        move = { { to = "-48h" } },
+    },
 }]] },
 }
 

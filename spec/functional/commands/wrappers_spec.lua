@@ -1,11 +1,10 @@
 --- Tests that a node applies wrappers on every interface, and that its tools see them.
 local cluster = require "spec.support.cluster"
-local files = require "spec.support.files"
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 
-local PHONE_FEE = files.read "docs/program/commands.md":match "%-%- phone/policy.lua\n(.-)```"
+local PHONE_FEE = require "spec.support.phone_fee"
 local REASONS = [[return plugin { name = "reasons", wrappers = { cancel = {
     options = { why = { "string", help = "the reason", complete = function() return { "illness" } end } },
     run = function(_, req, proceed) return proceed(req), { why = req.why } end } } }]]

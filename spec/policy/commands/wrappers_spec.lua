@@ -4,7 +4,7 @@ local files = require "spec.support.files"
 local json = require("usher.test.core").json
 local test = require "usher.test"
 
-local PHONE_FEE = files.read "docs/program/commands.md":match "%-%- phone/policy.lua\n(.-)```"
+local PHONE_FEE = require "spec.support.phone_fee"
 
 local function policy(body) return ("return policy { price = function() return 2500 end, %s }"):format(body) end
 
@@ -32,11 +32,7 @@ local REASONS = plugin([[wrappers = { cancel = {
         return order, { why = req.why }
     end } }]], "reasons")
 
-describe("the manual's fee for cancelling by telephone", function()
-    it("has under 15 lines", function()
-        assert.is_true(select(2, PHONE_FEE:gsub("\n", "")) < 15)
-    end)
-
+describe("a wrapper's fee for cancelling by telephone", function()
     it("is kept from the refund, and only with its option", function()
         local house = open(PHONE_FEE)
         house:grants "book 1 ann A1 --method card"

@@ -145,9 +145,10 @@ describe("help", function()
         assert.same({}, missing)
     end)
 
-    it("leads from a cancellation fee to wrappers, and its example charges an unpaid booking too", function()
-        assert.matches("^ *wrap%-commands", help.search("cancellation fee", {}))
-        local house = house_with(help.about "wrap-commands":match "\nexample[^\n]*\n(.*)")
+    it("leads from a cancellation fee to the terms, and its example charges an unpaid booking too", function()
+        assert.matches("^ *refund%-terms", help.search("cancellation fee", {}))
+        local house = house_with(help.about "refund-terms":match "\nexample[^\n]*\n(.*)")
+        house:grants [[set-event 1 --merge '{"start":"2099-01-01 20:00"}']]
         local order = house:grants "book 1 ann A1 --unpaid".order
         house:grants({ "cancel", order }, { balance = 200 })
     end)

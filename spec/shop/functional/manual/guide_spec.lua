@@ -16,6 +16,7 @@ local PAGES = {
     { "program/plugins.md:plugins", 5, manual.CINEMA },
     { "program/plugins.md:test-plugin", 3 },
     { "program/prices.md:prices", 2 },
+    { "program/prices.md:terms", 3 },
     { "program/routes.md:jobs", 4, manual.CINEMA },
     { "program/console.md:console", 2, manual.CINEMA },
     { "program/scripts.md:scripts", 2, manual.CINEMA },
