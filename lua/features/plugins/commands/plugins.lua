@@ -68,6 +68,11 @@ local function save(tx, req, name, record)
     when_complete(req, function()
         local problem, hint = dependencies.problem(installed(tx))
         if problem then reject("CONFLICT", problem, hint) end
+        local saved = tx:get(RECORD .. name)
+        if saved and saved.enabled then
+            local policy = req.joint and req.joint.policy or tx:settings()
+            require("engine.plugin_extensions").run("check_policy", saved.manifest, policy)
+        end
     end)
     tx:plugin_changed(name)
 end
