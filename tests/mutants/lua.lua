@@ -19,6 +19,18 @@ return {
         spec = "spec/policy/jobs/jobs_spec.lua", case = "back off up to ten minutes",
     },
     {
+        name = "move-forgets-terms", breaks = "a move to a later date makes cancelling no cheaper",
+        file = "lua/features/return_fees/fees.lua",
+        from = "rows[moved.position].least = moved.cancelling.fee", to = "rows[moved.position].least = 0",
+        spec = "spec/policy/prices/return_fees_spec.lua", case = "makes no detour cheaper",
+    },
+    {
+        name = "cheaper-ticket-refunds-all", breaks = "a move refunds at most what cancelling would",
+        file = "lua/features/return_fees/fees.lua",
+        from = "math.min(excess.amount, refund)", to = "0",
+        spec = "spec/policy/prices/return_fees_spec.lua", case = "refunds a move to a cheaper ticket",
+    },
+    {
         name = "money-kept-without-seats", breaks = "a payment for seats that are gone is refunded",
         file = "lua/shop/features/online_payments/settlement.lua",
         from = "if due > 0 then tx:refund(",

@@ -281,7 +281,8 @@ function Move:excess(new)
         local old, cancelling, amount = moved.old, moved.cancelling, 0
         if cancelling and moved.position then
             local fall = old.refundable - new[moved.position].refundable
-            amount = fall - math.max(old.value - cancelling.fee, 0) - moved.moving.fee
+            local refund = math.max(math.min(old.value, old.refundable) - cancelling.fee, 0)
+            amount = fall - refund - moved.moving.fee
         end
         list[#list + 1] = amount > 0 and { moved = moved, amount = amount } or nil
     end

@@ -153,6 +153,11 @@ describe("the explorer", function()
         assert.matches("refund\n.*move %$1[^\n]* 2:.*cancel %$1.*costs 0, but", report)
     end)
 
+    it("finds no way around a schedule in `return_fee`", function()
+        assert.same({}, (explore(PRICE .. [[return_fee = rules.fee_schedule {
+            cancel = { { to = "-48h", price = 600 }, { to = "-4h", percent = 50 } } }]])))
+    end)
+
     it("takes a fee that is never refunded for no loophole", function()
         assert.same({}, (explore [[price = function(_, _, place) return place.event.id == "1" and 9000 or 1000 end,
             charges = { { text = "Fee", percent = 10, refundable = false } }]]))

@@ -15,6 +15,7 @@ end
 return {
     needs = { "extras" },
     values = { contents = guest_list },
+    without_fee = { ["add-guests"] = "the venue shortens its guest list" },
     moves = { ["sell a basket"] = sell_basket },
     occasions = { ["the counter sells tickets with goods"] = function(step)
         local order = step.words[1] == "sell" and step.response

@@ -13,6 +13,7 @@ return {
     order = 11,
     setup = { { "add-chart", "annex", ANNEX }, { "set-hall", "house", "Screen 1" }, { "set-hall", "annex", "Screen 2" },
         function(draw) return "add-dates show --hall=annex " .. draw:date("%Y-%m-%dT19:30", 3, 40) end },
+    without_fee = { ["change-hall"] = "the venue moves the buyers" },
     moves = { ["change a hall"] = change_hall },
     occasions = { ["a booking changes its hall"] = function(step)
         return step.words[1] == "change-hall" and step.changed[1]

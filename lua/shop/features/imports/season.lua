@@ -18,5 +18,6 @@ end
 return {
     needs = { "tables" },
     left_out = { ["import --save"] = "it also stores the choices of a rejected import, for the next attempt" },
+    without_fee = { import = "another system has cancelled the ticket", ["undo-import"] = "it was never sold here" },
     moves = { import = function(draw) return (draw.random:chance(85) and bookings or gift_cards)(draw), "manager" end },
 }

@@ -46,6 +46,7 @@ return {
     setup = { set_price_list, "add-production show --title Show --chart house --zone UTC", add_date, add_date,
         "set-production show --status published", 'set-price-list spare {"currency":"EUR","prices":{"default":"9"}}',
         "add-production draft --title Draft --chart house --zone UTC --currency EUR" },
+    without_fee = { ["cancel-production"] = "the venue calls the dates off" },
     values = { price_list_definition = price_list },
     moves = { ["keep selling"] = function(draw)
         local dates = draw.season:read("usher:agenda", "--from", draw:date("%Y-%m-%dT%H:00", 1, 1)) or {}

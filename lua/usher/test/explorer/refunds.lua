@@ -10,6 +10,7 @@ local HOUR_MS = 3600000
 local PARTIES, EDGES_MAX, STEPS_MAX, REPEATS_MAX = 5, 4, 6, 4
 local STRIDE_MS, STRIDES_MAX = 12 * HOUR_MS, 120 -- Half the time between two dates, so the later one is still open.
 local LAST_MINUTES = { 5 * 60, 170, 80, 40, 10 }
+local ADVICE = "State the fees and deadlines in the policy's `return_fee`, which every command obeys."
 local JUDGEMENTS = { DENIED = true, LIMIT = true, CONFLICT = true, EXPIRED = true }
 
 --- Sends the command `name` while it takes tickets back. Returns the moves, and whether it has ended because no ticket
@@ -87,7 +88,8 @@ local function try_detours(search, moves, exits, margin)
         if brought > 0 then direct, cost = direct - exit.credit, cost - brought end
         if direct - cost <= most or brought > 0 and exit.may_be_more then return end
         local finding = { kind = "refund", name = "refund", changes = {}, moves = joined(moves, detour, played),
-            text = ("giving the tickets back costs %d, but %d if it is done directly"):format(cost, direct) }
+            text = ("giving the tickets back costs %d, but %d if it is done directly"):format(cost, direct),
+            advice = not search.moves.venue.clues:mention "return_fee" and ADVICE or nil }
         if search:is_new(finding) then best, most = finding, direct - cost end
     end
     local function try_exits(detour)
