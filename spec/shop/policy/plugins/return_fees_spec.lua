@@ -93,7 +93,6 @@ describe("an older self-service", function()
         local _, rejection = h:run(DEPLOY)
         assert.same({ "CONFLICT", true }, { rejection.code, rejection.hint:find "usher:self%-service" ~= nil })
         h:grants "change-plugin self-service disable"
-        h:grants(DEPLOY)
         h:deploy(TERMS)
         h:refuses("change-plugin self-service enable", { code = "CONFLICT", message = "return_fee" })
     end)
