@@ -4,6 +4,7 @@ local function fail(text, ...) error(text:format(...), 0) end
 local function library(real)
     local tickets = require "usher.tickets"
     return { used = tickets.used, describe = tickets.describe, prices = tickets.prices, set_prices = tickets.set_prices,
+        name = tickets.name,
         details = function(_, order) return tickets.details(real, order) end,
         gates = function(_, order) return tickets.gates(real, order) end }
 end
