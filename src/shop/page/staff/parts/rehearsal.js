@@ -13,6 +13,8 @@ const t = useWords(words);
 /** The ways in which a new policy can change the outcome of a past request. Each name is both a field of the report and
  * the translation key of that field's label. */
 const KINDS = ["refused_now", "granted_now", "other_seats", "other_price", "other_hold"];
+/** The further kinds, which share one sentence. */
+const WRITES = ["other_ledger", "other_data", "other_jobs", "other_messages"];
 
 /** Returns a list item for one kind of change that a new policy would make to past requests, such as a different
  * price. The item shows the numbers of affected requests and seats. For some kinds, it also shows an amount of money.
@@ -46,6 +48,7 @@ function exampleRow({ command, was, now, change, message = change }) {
  * @param {boolean} [isPlain] Whether to give the reasons in sentences, and fold the names of rules and the commands away. */
 export function rehearsalReport(report, currency, isPlain) {
     const differences = KINDS.filter((kind) => report[kind]?.count > 0);
+    const otherWrites = WRITES.reduce((sum, kind) => sum + (report[kind]?.count ?? 0), 0);
     const isAllSame = report.same === report.requests && !report.policy_failed;
     const head = report.requests === 0 ? t("no-requests")
         : t(isAllSame ? "all-same" : "some-same", { count: report.requests, same: report.same });
@@ -66,6 +69,8 @@ export function rehearsalReport(report, currency, isPlain) {
     return h("section", { class: "report", "aria-label": t("rehearsal"), role: "status" }, h("h2", null, head),
         report.policy_failed > 0 && h("p", { class: "note bad" }, t("policy-failed", { count: report.policy_failed })),
         differences.length > 0 && h("ul", null, differences.map((kind) => difference(kind, report[kind], currency))),
+        otherWrites > 0 && h("p", null, t("other-writes", { count: otherWrites })),
+        report.requests > 0 && report.sales === 0 && h("p", { class: "note" }, t("no-sales")),
         isPlain && exampleTable ? [...reasons, h("details", null, h("summary", null, t("technical-details")), details)] : details,
         report.not_rebuilt > 0 && h("p", { class: "soft small" }, t("not-replayed", { count: report.not_rebuilt })),
         report.nodes_missing > 0 && h("p", { class: "soft small" },

@@ -87,6 +87,8 @@ export default {
 
         "rehearsal": "Rehearsal",
         "no-requests": "There were no requests in this period.",
+        "no-sales": "No sale was replayed, so this says nothing about sales.",
+        "other-writes": { one: "{count} request would change other data.", other: "{count} requests would change other data." },
         "all-same": { one: "The {count} request would have the same result.", other: "All {count} requests would have the same result." },
         "some-same": { one: "Of {count} request, {same} would have the same result.", other: "Of {count} requests, {same} would have the same result." },
         "policy-failed": { one: "{count} request failed because of an error in the policy.", other: "{count} requests failed because of an error in the policy." },
