@@ -39,6 +39,15 @@ describe("a payment provider", function()
             house:refuses("uncancel " .. order, { reason = "refund_made" })
         end)
 
+        it("marks it in the list of owed refunds, unlike one for staff", function()
+            local cash = house:grants "book play bob A4 --method cash".id
+            house:grants("cancel " .. order)
+            house:grants("cancel " .. cash)
+            local marked = {}
+            for _, row in ipairs(house:grants "ledger --owed") do marked[row.order] = row.automatic or false end
+            assert.same({ [order] = true, [cash] = false }, marked)
+        end)
+
         it("lets nobody pay it in cash too, however long it takes", function()
             house:grants("cancel " .. order)
             house:run_jobs()

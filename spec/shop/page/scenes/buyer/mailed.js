@@ -177,8 +177,8 @@ exports.giftCard = async (/** @type {any} */ { buyer, open, command }) => {
     await open(page, `/staff/orders/${order}`);
     await page.getByText("Gift card with €10.00 left").waitFor();
     await inspect(page, "counter-items");
-    await press(page, "Cancel 2 × Programme");
+    await press(page, "Cancel Programme");
     await page.getByRole("dialog").getByText("€8.00").waitFor();
-    await page.getByRole("dialog").getByRole("button", { name: "Cancel 2 × Programme" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel Programme" }).click();
     await page.locator(".sum", { hasText: "€10.00" }).waitFor();
 };

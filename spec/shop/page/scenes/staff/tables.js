@@ -45,7 +45,7 @@ exports.enter = async ({ buyer, open, command }) => {
 
 exports.onePizza = async ({ buyer, open, command }) => {
     const { order } = await command("sell", { event: "club-1", customer: "bob", seats: ["3-1"], method: "card",
-        goods: JSON.stringify([{ good: "extras.pizza", count: 2 }]) });
+        goods: [{ good: "extras.pizza", count: 2 }] });
     const page = await buyer({ viewport: LAPTOP });
     await open(page, `/staff/events/club-1?order=${order}`);
     await page.locator("#cancel-item-0").click();

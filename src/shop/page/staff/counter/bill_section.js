@@ -76,7 +76,8 @@ export function billSection(desk, order) {
     const items = order.items ?? [], errorSlot = h("div");
     if (items.length === 0 && order.lines.every((line) => line.total === 0)) return null;
     const cancelButtons = items.map((row, i) => {
-        const item = lineText(row), verb = t("cancel-item", { item }), question = t("cancel-item-question", { item });
+        const item = row.count > 1 ? row.text : lineText(row); // Of several, the dialog asks how many.
+        const verb = t("cancel-item", { item }), question = t("cancel-item-question", { item });
         const request = { order: order.order, items: [`${row.item}*${row.count}=${row.price}`] };
         /** @param {() => void} changed */
         function countChoice(changed) {
