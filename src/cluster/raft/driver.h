@@ -154,7 +154,7 @@ void sole_voter_run(struct cluster *c);
 /* Notes whether the peer on a new connection can be asked. `handshake` may be NULL. */
 void sole_voter_on_link(struct cluster *c, struct cluster_peer *p,
                         const struct transport_peer *handshake);
-/* Handles WIRE_MEMBERSHIP. `conf_index` is the log index of the sender's applied membership. */
+/* Handles WIRE_MEMBERSHIP. `conf_index` is the log index of the sender's committed membership. */
 void sole_voter_on_frame(struct cluster *c, struct cluster_peer *p, uint64_t conf_index,
                          uint64_t is_question);
 

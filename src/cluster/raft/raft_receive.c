@@ -108,9 +108,7 @@ static bool excludes_leader(const struct cluster *c, uint64_t term)
  * checks that too, but forgets its commit index in a restart. */
 static bool contradicts_commit(const struct cluster *c, const struct raft_append_entries *a)
 {
-    /* The only voter commits whatever it stores, also in the second before the note is durable. */
-    const uint64_t commit =
-        is_sole_voter(c) ? c->raft.last_stored : journal_noted_commit(c->journal);
+    const uint64_t commit = journal_noted_commit(c->journal);
     for (unsigned i = 0; i < a->n_entries && a->prev_log_index + i < commit; i++) {
         const uint64_t term = log_cache_term(&c->log, a->prev_log_index + 1 + i);
         if (term != 0 && term != a->entries[i].term) {

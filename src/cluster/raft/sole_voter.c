@@ -56,10 +56,23 @@ bool sole_voter_must_not_lead(const struct cluster *c, const char *address)
     return p != NULL && p->owes_membership;
 }
 
+/* After a start, a node applies nothing until it has a leader, so the noted commit counts too. */
+static uint64_t committed_conf_index(const struct cluster *c)
+{
+    const uint64_t noted = journal_noted_commit(c->journal), newest = newest_conf_index(c);
+    for (uint64_t index = noted < newest ? noted : newest; index > c->applied; index--) {
+        const struct log_entry *e = log_cache_get(&c->log, index);
+        if (e != NULL && e->type == RAFT_CHANGE) {
+            return index;
+        }
+    }
+    return c->conf_index;
+}
+
 static void send_membership(struct cluster *c, const struct cluster_peer *p, bool is_question)
 {
     struct buf b = BUF_INIT;
-    wire_put_words(&b, WIRE_MEMBERSHIP, /*n=*/2, c->conf_index, is_question, 0);
+    wire_put_words(&b, WIRE_MEMBERSHIP, /*n=*/2, committed_conf_index(c), is_question, 0);
     peer_send(c, p, &b);
 }
 

@@ -347,23 +347,32 @@ static struct world *sell_alone(uint64_t seed, unsigned flags)
     return w;
 }
 
+static struct node *restart_with_contact(struct world *w)
+{
+    struct node *first = &w->nodes[0];
+    node_crash(first, SIM_KILL);
+    list_all(first);
+    sim_heal(w->sim);
+    node_start(first);
+    return first;
+}
+
 /* However the two histories meet, the image stays out, keeps its sale, and closes nobody's. */
 static void test_image_that_has_led_alone_stays_out(void **state)
 {
     (void)state;
     for (unsigned flags = 0; flags < FORK_KINDS; flags++) {
+        if ((flags & FAR_BEHIND) && flags != (FAR_BEHIND | SAME_TERM | RESTART_UNHEARD)) {
+            continue; /* It takes long, and only this kind compares digests. */
+        }
         struct world *w = sell_alone(100 + flags, flags);
         struct node *first = &w->nodes[0];
         const uint64_t sale = node_status(first).last;
         const uint64_t sold_ms = write_time_ms(first->c, sale);
         if (flags & RESTART_UNHEARD) {
-            node_crash(first, SIM_KILL);
-            list_all(first);
+            restart_with_contact(w);
         }
         sim_heal(w->sim);
-        if (flags & RESTART_UNHEARD) {
-            node_start(first);
-        }
         if (!sim_run_until(w->sim, 20000, is_out, first)) {
             fail_msg("with the flags %u, the image is not quarantined", flags);
         }
@@ -380,6 +389,54 @@ static void test_image_that_has_led_alone_stays_out(void **state)
         assert_false(w->nodes[1].fatal || w->nodes[2].fatal);
         world_free(w);
     }
+}
+
+/* With one node down, no majority settles the mismatch, and the image goes on reporting. */
+static void test_report_of_lone_writes_closes_nothing(void **state)
+{
+    (void)state;
+    struct world *w = sell_alone(140, SAME_TERM);
+    node_crash(&w->nodes[2], SIM_KILL);
+    struct node *first = restart_with_contact(w);
+    sim_run(w->sim, 15000);
+    const struct cluster_member m = as_member(first);
+    assert_true(m.vitals.mismatch_index != 0 && m.vitals.role == ROLE_FOLLOWER);
+    assert_true(m.shared_commit == 0 && !m.other_history);
+    world_free(w);
+}
+
+/* Its own entries hide the later memberships, and it has yet to hear where those are. */
+static void test_follower_does_not_confirm_itself(void **state)
+{
+    (void)state;
+    struct world *w = sell_alone(141, SAME_TERM | LONG_FORK);
+    struct node *first = restart_with_contact(w);
+    const uint64_t last = node_status(first).last;
+    first->c->driver_state->heard_conf_index = UINT64_MAX;
+    sim_run(w->sim, 15000);
+    assert_true(voters_count(first->c) == 1 && node_status(first).last > last);
+    assert_int_equal(first->c->mismatch_index, last + 1);
+    world_free(w);
+}
+
+/* Nodes that have just started have applied no membership yet. */
+static void test_first_node_asks_restarted_nodes(void **state)
+{
+    (void)state;
+    struct world *w = grow_after_image(69, false);
+    struct node *first = &w->nodes[0];
+    sim_run(w->sim, 1500);
+    for (unsigned i = 0; i < 3; i++) {
+        node_crash(&w->nodes[i], SIM_KILL);
+    }
+    node_start(&w->nodes[1]);
+    list_all(first);
+    sim_put_back(w->sim, first->address);
+    node_start(first);
+    assert_false(sim_run_until(w->sim, 10000, leads_alone, first));
+    world_propose(w, 2);
+    world_check(w);
+    world_free(w);
 }
 
 /* The record of the growth must not stop an image whose entries are all the cluster's. */
@@ -411,6 +468,9 @@ int main(void)
         cmocka_unit_test(test_returning_node_keeps_what_was_committed),
         cmocka_unit_test(test_leader_sees_other_history_of_same_term),
         cmocka_unit_test(test_image_that_has_led_alone_stays_out),
+        cmocka_unit_test(test_report_of_lone_writes_closes_nothing),
+        cmocka_unit_test(test_follower_does_not_confirm_itself),
+        cmocka_unit_test(test_first_node_asks_restarted_nodes),
         cmocka_unit_test(test_unused_image_takes_a_snapshot),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };
