@@ -87,14 +87,15 @@ bool was_written_alone(const struct cluster *c, uint64_t index)
 
 /* ---- The time at which the cluster grew ------------------------------------------------------ */
 
-struct growth {
-    uint64_t conf_index, time_ms; /* Both are 0 without a record. */
+struct moment {
+    uint64_t conf_index, time_ms;
 };
 
-static struct growth growth_of(const struct store *s)
+/* Returns zeros without a record. */
+static struct moment growth_of(const struct store *s)
 {
     const struct span record = store_record(s, span_of(GROWN_RECORD));
-    struct growth growth = { 0 };
+    struct moment growth = { 0 };
     struct reader r;
     if (record.len > 0) {
         reader_init(&r, record.data, record.len);
@@ -122,18 +123,33 @@ static void record_growth(struct cluster *c)
     buf_free(&record);
 }
 
+/* Returns the membership and the time of the latest write that this node has made as the only
+ * voter, or zeros. After a restart, that write is not applied, and the cluster's entries may follow
+ * it. */
+static struct moment last_lone_write(const struct cluster *c)
+{
+    const struct led_alone *state = &c->log_state->alone;
+    struct moment last = { 0 };
+    uint64_t sole_voter = state->sole_voter, conf_index = state->conf_index;
+    if (state->writer == c->raft.id) {
+        last = (struct moment){ conf_index, store_time_ms(c->store) };
+    }
+    const struct log_entry *e;
+    for (uint64_t index = c->applied + 1; (e = log_cache_get(&c->log, index)) != NULL; index++) {
+        if (e->type == RAFT_CHANGE) {
+            sole_voter = sole_voter_of(e->data, e->len);
+            conf_index = index;
+        } else if (sole_voter == c->raft.id && write_time_ms(c, index) > last.time_ms) {
+            last = (struct moment){ conf_index, write_time_ms(c, index) };
+        }
+    }
+    return last;
+}
+
 void led_alone_check_snapshot(struct cluster *c, const struct store *received)
 {
-    uint64_t conf_index = c->log_state->alone.conf_index, time_ms = store_time_ms(c->store);
-    if (is_sole_voter(c)) { /* After a restart, it has not applied its log. */
-        const uint64_t logged_ms = write_time_ms(c, last_write(c, log_cache_last(&c->log)));
-        conf_index = newest_conf_index(c);
-        time_ms = logged_ms > time_ms ? logged_ms : time_ms;
-    } else if (!was_written_alone(c, c->applied)) {
-        return;
-    }
-    const struct growth growth = growth_of(received);
-    if (growth.conf_index > conf_index && time_ms > growth.time_ms) {
+    const struct moment own = last_lone_write(c), growth = growth_of(received);
+    if (growth.conf_index > own.conf_index && own.time_ms > growth.time_ms) {
         c->has_led_alone = true;
         led_alone_run(c);
     }

@@ -405,6 +405,28 @@ static void test_report_of_lone_writes_closes_nothing(void **state)
     world_free(w);
 }
 
+/* It has stored the later memberships behind its sale, and applies nothing after its restart. */
+static void test_snapshot_spares_sale_behind_later_entries(void **state)
+{
+    (void)state;
+    struct world *w = sell_alone(142, SAME_TERM);
+    const uint64_t sale = node_status(&w->nodes[0]).last;
+    node_crash(&w->nodes[2], SIM_KILL);
+    struct node *first = restart_with_contact(w);
+    const uint64_t sold_ms = write_time_ms(first->c, sale);
+    sim_run(w->sim, 15000);
+    assert_true(voters_count(first->c) == 3 && first->role == ROLE_FOLLOWER);
+    node_crash(first, SIM_KILL);
+    node_start(&w->nodes[2]);
+    world_propose(w, 5);
+    compact(&w->nodes[1]);
+    compact(&w->nodes[2]);
+    node_start(first);
+    assert_true(sim_run_until(w->sim, 20000, is_out, first));
+    assert_int_equal(write_time_ms(first->c, sale), sold_ms);
+    world_free(w);
+}
+
 /* Its own entries hide the later memberships, and it has yet to hear where those are. */
 static void test_follower_does_not_confirm_itself(void **state)
 {
@@ -471,6 +493,7 @@ int main(void)
         cmocka_unit_test(test_report_of_lone_writes_closes_nothing),
         cmocka_unit_test(test_follower_does_not_confirm_itself),
         cmocka_unit_test(test_first_node_asks_restarted_nodes),
+        cmocka_unit_test(test_snapshot_spares_sale_behind_later_entries),
         cmocka_unit_test(test_unused_image_takes_a_snapshot),
         cmocka_unit_test(test_last_voter_leads_beside_former_members),
     };

@@ -62,7 +62,8 @@ static void test_exception_lost_disks(void **state)
     (void)snprintf(dir, sizeof dir, "/data/%c", c.far->address[0]);
     struct env *env = sim_env(c.w->sim, c.far->address);
     assert_int_equal(recover_inspect(env, dir, &facts, &e), 0);
-    assert_int_equal(recover_write(env, dir, &facts, &result, on_done, &is_done, &is_pending, &e), 0);
+    assert_int_equal(recover_write(env, dir, &facts, &result, on_done, &is_done, &is_pending, &e),
+                     0);
     assert_true(sim_run_until(c.w->sim, 10000, is_true, &is_done));
     sim_crash(env, SIM_KILL);
     node_start(c.far);
