@@ -25,6 +25,7 @@ CLIENT_MODULES=(ioredis@6 redis@6 @valkey/valkey-glide@2 iovalkey@0.3
 PROXY_PACKAGES=(nginx) # `./dev slow` buys a seat through this proxy.
 BROWSER_PACKAGES=(webkit2gtk-driver xvfb) # `./dev slow` buys and scans tickets in WebKit too.
 LINTIAN_PACKAGE=lintian # `./dev proof` checks the package with it.
+MODEL_PACKAGE=spin # `./dev proof` checks tests/model with it.
 ALERT_PACKAGE=prometheus # `./dev slow` tests the alerting rules with its promtool.
 RELAY_PACKAGES=(exim4-daemon-light exim4-config postfix) # `./dev slow` mails through these.
 USERS_PACKAGE=libnss-wrapper # It gives Exim the user that its package would have created.
@@ -57,7 +58,7 @@ packages_of() { # packages_of GROUP...
         coverage) packages_of any-test fuzz; echo "$COVERAGE_PACKAGE" ;;
         site) echo lua5.4 "${SITE_PACKAGES[@]}" ;;
         bench) packages_of build; echo "${BENCH_PACKAGES[@]}" "${RELEASED_PACKAGES[@]}"; libraries_of "$PEER_PACKAGE" ;;
-        proof) packages_of slow fuzz package; echo "$LINTIAN_PACKAGE" ;;
+        proof) packages_of slow fuzz package; echo "$LINTIAN_PACKAGE" "$MODEL_PACKAGE" ;;
         slow)
             packages_of any-test lint site
             echo "${CLIENT_PACKAGES[@]}" "${PROXY_PACKAGES[@]}" "${BROWSER_PACKAGES[@]}" "$USERS_PACKAGE"

@@ -84,6 +84,7 @@ prove_fuzz() { prepare build fuzz fuzzers; test_fuzz fuzz 60 -seed=1; }
 prove_mutants_in_c() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by test; }
 prove_mutants_in_specs() { phase mutants; step mutants lua5.4 tests/mutate.lua --caught-by spec; }
 
+prove_model() { phase model; step model lua5.4 tests/model/check.lua; }
 prove_planted() { phase "planted bugs"; step planted lua5.4 tests/sim/plant.lua; }
 
 prove_sim() {
