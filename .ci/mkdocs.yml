@@ -104,6 +104,7 @@ nav:
       - reference/payment-turns.md
       - reference/prices.md
       - reference/explorer.md
+      - reference/comparison.md
       - reference/doctor.md
       - reference/imports.md
       - reference/draw.md

@@ -91,6 +91,29 @@ local function format_changes(changes)
     return table.concat(out, "\n")
 end
 
+--- A run of changed lines. `old` and `new` are the positions at which it starts in either list.
+---@alias Hunk { old: integer, new: integer, removed: integer, added: integer }
+
+--- Returns the runs of lines in which two lists differ.
+---@param old_lines string[]
+---@param new_lines string[]
+---@return Hunk[]
+function M.hunks(old_lines, new_lines)
+    local hunks, hunk, old, new = {}, nil, 1, 1
+    for _, change in ipairs(compare(old_lines, new_lines)) do
+        if change[1] == " " then
+            hunk = nil
+        elseif not hunk then
+            hunk = { old = old, new = new, removed = 0, added = 0 }
+            hunks[#hunks + 1] = hunk
+        end
+        if change[1] ~= "+" then old = old + 1 end
+        if change[1] ~= "-" then new = new + 1 end
+        if hunk then hunk.removed, hunk.added = old - hunk.old, new - hunk.new end
+    end
+    return hunks
+end
+
 --- Returns what `lines` has in place of each line of `base`, and before it. The index after the last line has what
 --- follows that line.
 ---@return { before: string[], is_kept: boolean }[]

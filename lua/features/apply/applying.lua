@@ -4,6 +4,8 @@ local archive = require "features.sharing.archive"
 local booking_check = require "features.apply.booking_check"
 local check_target = require "features.apply.target"
 local cluster = require "console.connection.cluster"
+local compare = require "console.projects.compare"
+local comparison_of = require "features.apply.comparison"
 local description = require "features.apply.description"
 local git = require "features.sharing.git"
 local host = require "base.host"
@@ -75,12 +77,13 @@ local function may_run_specs(o, source)
 end
 
 ---@param plan ApplyPlan
-local function run_specs(plan)
+---@param ran? table<string, true> Receives the lines of the policy that its specs run.
+local function run_specs(plan, ran)
     for _, project in ipairs(plan.projects) do
         local is_folder = native.file_kind(project.path) == "folder" or project.path:find "/policy%.lua$"
         local spec = is_folder and project.path or project.path:gsub("%.lua$", "") .. "_spec.lua"
         local exists = (is_folder and specs.exist or native.file_kind)(spec)
-        if exists and specs.run_in_child({ spec }, true) ~= program.DONE then
+        if exists and specs.run_in_child({ spec }, true, project.kind == "policy" and ran or nil) ~= program.DONE then
             program.fail("DENIED", ("the specs of %s failed, so nothing was applied"):format(project.name),
                 "fix the code or its specs, or use --no-test to apply without running them")
         end
@@ -88,18 +91,20 @@ local function run_specs(plan)
 end
 
 ---@param plan ApplyPlan
-local function check(o, source, connection, plan)
+---@param ran? table<string, true> Receives the lines of the policy that its specs and the rehearsal run.
+local function check(o, source, connection, plan, ran)
     for _, project in ipairs(plan.projects) do
         for _, warning in ipairs(mistakes(project.kind, project.files)) do
             program.note(archive.printable(("warning: %s: %s"):format(project.name, warning)))
         end
     end
-    if may_run_specs(o, source) then run_specs(plan) end
+    if may_run_specs(o, source) then run_specs(plan, ran) end
     if not plan.transactions[1] then return end
     local report = host.json.decode(program.amending(function(problem)
         problem.message = "nothing was applied, because the rehearsal failed: " .. problem.message
         problem.hint = (problem.hint or "") ~= "" and problem.hint or "--no-test skips it"
     end, connection.stream, connection, program.join({ "usher:rehearse-together" }, plan.transactions), {}))
+    if ran then compare.with_rehearsal(ran, report) end
     local _, sample_fails = rehearsal_text.judge(report, "deployment", { o.force and "--force" })
     if sample_fails then
         program.fail("DENIED", "nothing was applied, because a sample purchase fails", "--force overrides this check")
@@ -167,7 +172,10 @@ function M.run(o, word)
         local is_own = applied.origin == from.origin and applied.author == (o.user or author)
         last_apply.check(o, source, from.commit, applied, is_own)
     end
-    if is_tested then check(o, source, connection, plan) end
+    local is_compared = plan.transactions[1] and (o.compare or is_tested and compare.is_wanted(o))
+    local ran = is_compared and {} or nil
+    if is_tested then check(o, source, connection, plan, ran) end
+    if is_compared then compare.inform(function() return comparison_of(plan, ran) end) end
     local are_bookings_checked = is_tested and booking_check.before(o, plan)
     local is_unrecorded = is_new_commit or applied.changed_since or not plan.same(plan.managed, plan.was_managed)
     if has_changes and not o.dry_run then

@@ -295,6 +295,7 @@ local function plan_transaction(plan, policy, waiting)
             end
             show(plan, waiting[result.name], result)
             table.insert(changes.plugins, waiting[result.name].request)
+            plan.changed_plugins[result.name] = waiting[result.name]
         end
         waiting[result.name] = nil
     end

@@ -31,6 +31,7 @@ local VALUE_CHARACTERS_MAX = 100
 ---@field state string The `state` that the first of them expects.
 ---@field migrations table[] The previews of the plugins' migrations.
 ---@field projects { kind: "policy"|"plugin", name: string, path: string, files: table }[] The folder's own code.
+---@field changed_plugins table<string, CodeChange> By name.
 ---@field policy_files? table<string, string> The policy with the values of its settings.
 local Plan = {}
 Plan.__index = Plan
@@ -117,7 +118,7 @@ end
 function M.make(file, send, how)
     local plan = setmetatable({ file = file, send = send, options = how.options, is_forced = how.is_forced,
         is_copy = how.is_copy, lines = {}, unmentioned = {}, drift = {}, steps = {}, transactions = {}, migrations = {},
-        projects = {}, secrets = {} }, Plan)
+        projects = {}, secrets = {}, changed_plugins = {} }, Plan)
     local current = plan:ask("deploy-together", "{}", "--dry-run")
     plan.state, plan.was_managed = current.state, current.managed or { plugins = {}, settings = {} }
     plan.managed = { plugins = {}, settings = collections.copy(plan.was_managed.settings) }

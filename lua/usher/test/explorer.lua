@@ -8,6 +8,7 @@ local features = require "usher.test.explorer.features"
 local lines = require "usher.test.explorer.lines"
 local long_holds = require "usher.test.explorer.long_holds"
 local metadata = require "usher.test.explorer.metadata"
+local notation = require "usher.test.explorer.notation"
 local omissions = require "usher.test.explorer.omissions"
 local refunds = require "usher.test.explorer.refunds"
 local Search = require "usher.test.explorer.search"
@@ -138,16 +139,6 @@ local function complete(given)
     return options, subject
 end
 
-local function quoted(word)
-    return word:find "^[%w$:=*.@_-]+$" and word or "'" .. word .. "'"
-end
-
-local function line_of(list)
-    local line = {}
-    for i, word in ipairs(list) do line[i] = quoted(word) end
-    return table.concat(line, " ")
-end
-
 --- Returns a finding's sequence as a script for `house:play`. It plays it, because a gift card's code is random.
 local function script_of(finding, venue, has_guests)
     local world, out = World.new(venue), {}
@@ -163,7 +154,7 @@ local function script_of(finding, venue, has_guests)
                 line[i] = (word:find "%.card$" or word:find "^%$code") and world:resolve(word)
                     or world:in_house(word)
             end
-            out[#out + 1] = { text = line_of(line), sender = sender }
+            out[#out + 1] = { text = notation.line(line), sender = sender }
         end
         world:play(step)
     end
@@ -202,36 +193,24 @@ local function text_of(finding)
     return table.concat(out, "\n") .. "\n"
 end
 
-local function literal(value)
-    if type(value) ~= "table" then return ("%q"):format(value) end
-    local parts = {}
-    for key, member in pairs(value) do
-        local name = type(key) == "string" and (key:find "^%a%w*$" and key or ("[%q]"):format(key))
-        parts[#parts + 1] = name and name .. " = " .. literal(member) or nil
-    end
-    table.sort(parts)
-    for i = #value, 1, -1 do table.insert(parts, 1, literal(value[i])) end
-    return "{ " .. table.concat(parts, ", ") .. " }"
-end
-
 local function listed(list) return list[1] and table.concat(list, ", ") or "none" end
 
 --- Returns the house in which the findings' scripts run, with a line for each option, date and chart.
 local function house_of(venue)
     local out, setup = { "House: test.house {" }, {}
     for _, key in ipairs { "rows", "areas", "charts", "events", "now", "kv" } do
-        local text = venue.house[key] and literal(venue.house[key])
+        local text = venue.house[key] and notation.literal(venue.house[key])
         if text and #text > 100 and not venue.house[key][1] then
             local members = {}
             for name, member in pairs(venue.house[key]) do
-                members[#members + 1] = "    " .. literal { [name] = member }:sub(3, -3) .. ",\n"
+                members[#members + 1] = "    " .. notation.literal { [name] = member }:sub(3, -3) .. ",\n"
             end
             table.sort(members)
             text = "{\n" .. table.concat(members) .. "  }"
         end
         out[#out + 1] = text and ("  %s = %s,"):format(key, text) or nil
     end
-    for i, line in ipairs(venue.setup) do setup[i] = type(line) == "table" and line_of(line) or line end
+    for i, line in ipairs(venue.setup) do setup[i] = type(line) == "table" and notation.line(line) or line end
     return table.concat(out, "\n") .. "\n}\n" .. (setup[1] and "Set-up: " .. table.concat(setup, "; ") .. "\n" or "")
 end
 

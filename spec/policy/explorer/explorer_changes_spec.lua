@@ -69,3 +69,17 @@ describe("the explorer", function()
         end
     end)
 end)
+
+it("under prices that follow demand, a seat that is added evades no price that a second order gets too", function()
+    local _, _, search = require "spec.policy.explorer.explorer_setup".explore([[
+        rules = { rules.max_per_customer(6) }, price = function(_, _, place)
+            local counts = place.event.counts
+            return 4000 + 400 * math.min((counts.held + counts.booked) * 10 // place.event.seats_total, 5)
+        end]], { depth = 0, rows = { "A: ..............", "B: ......" } })
+    local moves = {}
+    for line in ("book 1 ann 1:A1, book 1 bob 1:A2..A7, add-seats $1 1:A8"):gmatch "[^,]+" do
+        local words = require "usher.test.words".split(line)
+        moves[#moves + 1] = { kind = words[1], words = words }
+    end
+    assert.is_nil(search:replay(moves))
+end)

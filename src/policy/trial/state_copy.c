@@ -101,7 +101,9 @@ static void put_change(void *arg, const struct change *change)
 /* Returns the new entry's index. */
 static uint64_t begin_entry(struct state_copy *c, uint64_t now_ms)
 {
-    buf_clear(&c->effects);
+    if (!c->joins_effects) {
+        buf_clear(&c->effects);
+    }
     c->digest_before = store_digest(c->store);
     store_group_begin(c->store, now_ms, store_index(c->store) + 1);
     return store_index(c->store);

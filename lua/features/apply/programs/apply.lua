@@ -1,5 +1,6 @@
 --- Implements `usher apply` (docs/program/apply.md).
 local command = require "console.command"
+local compare = require "console.projects.compare"
 local program = require "console.program"
 
 local function run(o)
@@ -24,7 +25,8 @@ return {
         { "exit-code", "bool", help = "with `--dry-run`, only compare, and exit with status 3 if anything differs" },
         { "yes", "bool", help = "do not ask, which is required without a terminal. "
             .. "A remote repository's specs then run on this machine, without a sandbox" },
-        { "no-test", "bool", help = "skip the specs and the rehearsal" },
+        { "no-test", "bool", help = "skip the specs, the rehearsal and the comparison" },
+        compare.OPTION,
         { "replace", "bool", help = "apply even if the checkout lacks the commit that was applied last" },
         { "require-history", "bool",
             help = "fail unless Git shows that the files include the commit that was applied last" },

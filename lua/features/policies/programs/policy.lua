@@ -6,9 +6,12 @@
 --- CONFLICT. If a step fails, nothing is deployed.
 local cluster = require "console.connection.cluster"
 local command = require "console.command"
+local compare = require "console.projects.compare"
+local comparison = require "features.policies.comparison"
 local diff = require "base.diff"
 local explore = require "console.projects.explore"
 local feature_files = require "base.feature_files"
+local forms = require "console.forms"
 local host = require "base.host"
 local mistakes = require "checker.mistakes"
 local native = require "console.native"
@@ -16,9 +19,11 @@ local printers = require "console.output.printer"
 local program = require "console.program"
 local project = require "console.projects.project"
 local rehearsal_text = require "console.output.rehearsal_text"
+local request_words = require "base.request_words"
 local sources = require "features.sharing.source"
 local specs = require "console.projects.specs"
 local subcommands = require "console.subcommands"
+local syntax = require "console.syntax"
 
 local VERSION_MAX = 0xffffffff
 
@@ -80,14 +85,15 @@ end
 
 --- A folder or a policy.lua is tested by all specs in the folder. Any other file NAME.lua is tested only by
 --- NAME_spec.lua, because the other specs in its folder may belong to other policies.
-local function require_passing_specs(path)
+---@param ran? table<string, true> Receives the lines of the policy that they run.
+local function require_passing_specs(path, ran)
     local kind = native.file_kind(path)
     if not kind then return end -- A built-in policy, which Usher's own tests cover.
     local is_whole_folder = kind == "folder" or path:match "[^/]*$" == "policy.lua"
     local spec = is_whole_folder and path or path:gsub("%.lua$", "") .. "_spec.lua"
     if not (is_whole_folder and specs.exist or native.file_kind)(spec) then
         program.note(path .. " has no specs, so it is deployed untested")
-    elseif specs.run_in_child({ spec }, true) ~= program.DONE then
+    elseif specs.run_in_child({ spec }, true, ran) ~= program.DONE then
         program.fail("DENIED", ("the specs of %s failed, so nothing was deployed"):format(path),
             "fix the policy or its specs, or use --no-test to deploy without running them")
     end
@@ -103,9 +109,8 @@ local function show_warnings(connection, files)
     return #warnings > 0
 end
 
---- Replays recent requests against the new policy, and asks the user if it may stop sales or has a mistake.
-local function rehearse(connection, files, args)
-    local rejected, sample_fails = rehearsal_text.run(connection, "policy", { files }, args)
+--- Asks the user if the rehearsal or a warning suggests that the policy may stop sales or has a mistake.
+local function confirm_doubts(connection, files, args, rejected, sample_fails)
     if program.has_option(args, "--yes") or not program.can_ask(io.stderr) then return end
     local has_warnings = not program.has_option(args, "--dry-run") and show_warnings(connection, files)
     local doubt = sample_fails and "A sample purchase fails with this policy."
@@ -162,10 +167,20 @@ local function deploy(o)
     local files, texts = compiled_json(source)
     for _, warning in ipairs(mistakes("policy", texts)) do program.note("warning: " .. warning:gsub("%c", "?")) end
     local is_tested = not program.has_option(args, "--no-test")
-    if is_tested and source:may_run_specs() then require_passing_specs(path) end
+    local ran = compare.is_wanted(o) and {} or nil
+    if is_tested and source:may_run_specs() then require_passing_specs(path, ran) end
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    if is_tested then rehearse(connection, files, args) end
+    local rejected, sample_fails, rehearsal
+    if is_tested then rejected, sample_fails, rehearsal = rehearsal_text.run(connection, "policy", { files }, args) end
+    if ran then
+        compare.inform(function()
+            local request = comparison.in_cluster(connection, nil, texts)
+            request.specs, request.ran = compare.read_specs(source.path), compare.with_rehearsal(ran, rehearsal)
+            return request
+        end)
+    end
+    if is_tested then confirm_doubts(connection, files, args, rejected, sample_fails) end
     printer:print(send_change("deploy", connection, program.join({ files }, o.sent,
         source.origin and review(connection, source, files, args) or {})))
     if files:find "always" and not program.has_option(args, "--dry-run") then
@@ -225,6 +240,59 @@ local function send_files(o)
     return command.run(o)
 end
 
+local MOVES = { "moves", "int", min = 1, help = "compare this many requests, however long that takes" }
+local COMPARISON = { ["--compare"] = request_words.FLAG, ["--moves"] = request_words.WITH_VALUE }
+
+local function read_files(path)
+    local source <close> = sources.open(in_checkout(path), "policy")
+    return select(2, compiled_json(source)), compare.read_specs(source.path)
+end
+
+--- Prints the changed lines of two policies on this machine, and returns their comparison.
+local function diff_locally(o, old_path, new_path)
+    local old, new, specs_by_name = read_files(old_path), read_files(new_path)
+    local text = diff.of_files(old, new, old_path, new_path)
+    printers.new(o.format):print(host.json.encode(text ~= "" and text
+        or ("no difference between %s and %s"):format(old_path, new_path)))
+    return { old = { files = old }, new = { files = new }, specs = specs_by_name }
+end
+
+--- The node prints the changed lines, unless both policies are on this machine. The comparison follows them.
+local function diff_policies(o)
+    local words, found = request_words.without(o.words, COMPARISON)
+    local own = {}
+    for _, item in ipairs(found.items) do
+        if item.option then table.move(o.words, item.from, item.position, #own + 1, own) end
+    end
+    local asked = syntax.parse({ name = o.form.name, summary = "", options = o.form.options }, own)
+    local first, second = table.unpack(forms.match(o.form, program.from(words, 2)).given)
+    local is_text = (o.format or "table") == "table"
+    local function print_report(request)
+        io.stdout:flush()
+        request.moves = asked.moves
+        local out = is_text and io.stdout or io.stderr
+        out:write("\n", compare.report(request))
+    end
+    if is_path(first) and is_path(second) then
+        syntax.parse({ name = o.form.name, summary = "", args = { { "old", "file" }, { "new", "file" } } },
+            program.from(words, 2))
+        return print_report(diff_locally(o, first, second))
+    end
+    o.words = words
+    if not own[1] and not (is_text and native.is_terminal(io.stdout)) then return send_files(o) end
+    local new, specs_by_name = program.integer(second), nil ---@type any
+    if is_path(first) then
+        new, specs_by_name = read_files(first)
+        o.words[select(2, subcommands.first_argument(o.form, o.words))] = host.json.encode(new)
+    end
+    local status = command.run(o)
+    if status ~= program.DONE or not (is_path(first) or program.integer(first)) then return status end
+    local connection <close> = cluster.connect(o)
+    local request = comparison.in_cluster(connection, program.integer(first), new)
+    request.specs = specs_by_name
+    return print_report(request)
+end
+
 local PATH = { "path", "file", help = "a Lua file, a folder with `policy.lua` and its modules, or an [archive or Git "
     .. "URL](../program/plugins.md#share-a-plugin-or-a-policy)" }
 local PATH_OR_VERSION = { "path", "file", meta = "PATH|VERSION", help = "a policy as for `check`, or a stored version" }
@@ -238,7 +306,7 @@ local CHANGE = {
     { "expect", "int", min = 0, max = VERSION_MAX, expects = "a version number",
         help = "fail unless version N is the newest" },
     { "author", "string", min = 1, meta = "WHO", help = "the name to record if the profile has no users" },
-    { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
+    { "no-test", "bool", for_client = true, help = "skip the specs, the rehearsal and the comparison" },
     { "yes", "bool", for_client = true, help = "do not ask" },
     { "force", "bool", for_client = true, help = "go on even if the rehearsal has new errors" },
     { "dry-run", "bool", help = "change nothing" },
@@ -255,6 +323,7 @@ return {
     end,
     in_console = function(args, form)
         if not form.run or form.run == roll_back then return false end
+        if form.run == diff_policies and #request_words.without(args, COMPARISON) < #args then return true end
         local path, is_policy = subcommands.first_argument(form, args), form.args and form.args[1][1] == "path"
         return not is_policy or path and is_path(path) and not path:find "^[\"']"
     end,
@@ -283,10 +352,11 @@ return {
             args = { PATH }, options = explore.OPTIONS,
             run = function(o) return explore.run(o, "policy", in_checkout(o.args[1])) end },
         { name = "deploy", run = deploy, since = "0.1.0", summary = "Test, rehearse and activate a policy",
-            description = "Runs a policy's specs, rehearses it on recent requests, and activates it. The command "
+            description = "Runs a policy's specs, rehearses it on recent requests, and activates it. At a terminal, "
+                .. "it first shows what the policy does differently. The command "
                 .. "[`deploy-policy`](#deploy-policy) is for programs: it takes a policy's text, and activates it "
                 .. "without specs or a rehearsal.",
-            args = { PATH }, options = CHANGE },
+            args = { PATH }, options = program.join(CHANGE, { compare.OPTION }) },
         { name = "rollback", run = roll_back, since = "0.1.0", summary = "Activate an earlier version",
             description = "Rehearses an earlier version, by default the one before the active version, and activates "
                 .. "it. The command [`rollback-policy`](#rollback-policy) is for programs, and has no rehearsal.",
@@ -295,8 +365,13 @@ return {
         { name = "show", summary = "Print a version's files",
             args = { VERSION },
             options = { { "only", "string", meta = "FILE", help = "print only this file" } } },
-        { name = "diff", run = send_files, is_raw = true, reads = true, summary = "Compare two policies",
-            args = { PATH_OR_VERSION, VERSION } },
+        { name = "diff", run = diff_policies, is_raw = true, reads = true, summary = "Compare two policies",
+            description = "Prints the lines in which a policy differs from the active one, or two versions or two "
+                .. "paths from each other. At a terminal, it also [compares their "
+                .. "behaviour](../program/test-policy.md#compare-two-policies). Two paths need no cluster.",
+            args = { PATH_OR_VERSION, { "other", "file", optional = true, meta = "PATH|VERSION",
+                help = "the newer policy, of the same kind" } },
+            options = { compare.OPTION, MOVES } },
         { name = "rehearse", run = send_files, is_raw = true, reads = true,
             summary = "Replay recent requests against a policy",
             args = { PATH_OR_VERSION }, options = REPLAY },

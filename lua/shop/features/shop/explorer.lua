@@ -14,6 +14,7 @@ return {
     has_guests = true,
     needs_client = requires_answers,
     search = function(beyond) require("usher.test.explorer.answers").search(beyond) end,
+    draw_answers = function(...) return require("usher.test.explorer.answers").draw(...) end,
     advice = {
         ["set-answers"] = "`set-answers` keeps the price of a booking. A guest cannot send it for one, "
             .. "but a client can.",

@@ -21,6 +21,7 @@ local JUDGEMENTS = { DENIED = true, LIMIT = true }
 ---@field times integer[] Each time that the steps have reached.
 ---@field guests_only boolean No client has taken a seat, so rules for guests apply.
 ---@field moves Move[] The steps.
+---@field taken? string[][] The tickets that each step has taken.
 
 --- One way to make a purchase.
 ---@class Way
@@ -331,6 +332,25 @@ function Direct:lowest_price(bookings, tickets, typed, reach, enough, is_rough)
     return lowest
 end
 
+--- Returns what tickets cost if each step's share of them is an order of its own. Where prices follow demand, the
+--- sequence matters, and `lowest_price` tries every sequence only for a few tickets.
+---@param reach Reach
+function Direct:price_as_taken(tickets, typed, reach)
+    local left, count, orders, total = {}, 0, {}, 0
+    for _, ticket in ipairs(tickets) do left[ticket] = (left[ticket] or 0) + 1 end
+    for i = #(reach.taken or {}), 1, -1 do
+        local order = {}
+        for _, ticket in ipairs(reach.taken[i]) do
+            if (left[ticket] or 0) > 0 then left[ticket], order[#order + 1] = left[ticket] - 1, ticket end
+        end
+        if order[1] then table.insert(orders, 1, order) end
+        count = count + #order
+    end
+    if count < #tickets then return math.huge end
+    for _, order in ipairs(orders) do total = total + self:buy_cheapest(order, typed, reach) end
+    return total
+end
+
 --- Returns what the customers' tickets cost directly, if that is more than `cost`.
 ---@param state ExploredState
 ---@param reach Reach
@@ -353,6 +373,12 @@ function Direct:price_above(state, reach, cost, is_rough)
         end)
         known = { price = math.min(price, known.price), is_lowest = price > enough }
         self.known[key] = known
+    end
+    if known.price > enough and known.price < math.huge and #tickets > ANY_SEQUENCE_MAX then
+        known.price = math.min(known.price, (self.start:trying(function()
+            buy_items(self.start, items)
+            return self:price_as_taken(tickets, typed, reach)
+        end)))
     end
     return known.price > enough and known.price < math.huge and known.price or nil
 end

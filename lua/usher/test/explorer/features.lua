@@ -5,6 +5,8 @@ local feature_files = require "base.feature_files"
 ---@field search? fun(beyond: Beyond) Tries further sequences.
 ---@field has_guests? boolean Commands can be sent as a guest. Otherwise a client sends them.
 ---@field needs_client? fun(world: World, event: string): boolean Whether the explorer's guests cannot buy at an event.
+---@field draw_answers? fun(draw: Draw, event: string, tickets: integer): table Returns random answers to the questions
+--- of an event, for a comparison.
 ---@field advice? table<string, string> Why answers can evade a price, by the command that has changed them.
 ---@field policy_keys? string Further keys of the policy with which a plugin is explored, as Lua source.
 ---@field code_prefix? string The prefix of the keys under which codes are stored.

@@ -69,6 +69,17 @@ end
 local GUESSES = { { "mail", "email" }, { "name", "name" }, { "code", "code" }, { "type", "ticket_type" },
     { "categor", "category" }, { "^events$", "event" } }
 
+--- Returns what the value of a declared argument is, such as "code" or "int".
+---@param arg table
+---@return string
+function Moves.kind_of(arg)
+    local kind = arg.type == "string" and argument_kinds.of(arg) or arg.type
+    for _, guess in ipairs(GUESSES) do
+        if kind == "string" and arg.name:find(guess[1]) then return guess[2] end
+    end
+    return kind
+end
+
 --- Sets the `kind` of each argument, and in `made` the values of that kind which the set-up has made.
 local function add_kinds(house, command)
     local function call(...)
@@ -76,10 +87,7 @@ local function add_kinds(house, command)
         return ok and core.json.decode(text) or nil
     end
     for _, arg in ipairs(command.args) do
-        arg.kind = arg.type == "string" and argument_kinds.of(arg) or arg.type
-        for _, guess in ipairs(GUESSES) do
-            if arg.kind == "string" and arg.name:find(guess[1]) then arg.kind = guess[2] end
-        end
+        arg.kind = Moves.kind_of(arg)
         local is_listed = arg.required and arg.type == "string" and arg.kind ~= "code" -- The venue has the codes.
         arg.made = is_listed and argument_kinds.values(command, arg, call) or {}
     end

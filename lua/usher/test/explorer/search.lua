@@ -136,6 +136,21 @@ local function is_misspelled(world, words)
     return code and (world.spelling[code:lower()] or code) ~= code
 end
 
+--- Returns the tickets that live orders have after a move, and had not before it.
+local function taken_by(before, after)
+    local had, taken = {}, {}
+    for _, order in ipairs(before.orders) do
+        for _, ticket in ipairs(is_live(order) and order.tickets or {}) do had[ticket] = (had[ticket] or 0) + 1 end
+    end
+    for _, order in ipairs(after.orders) do
+        for _, ticket in ipairs(is_live(order) and order.tickets or {}) do
+            had[ticket] = (had[ticket] or 0) - 1
+            if had[ticket] < 0 then taken[#taken + 1] = ticket end
+        end
+    end
+    return taken
+end
+
 local function extended(path, move, before, world)
     local after, now = world.state, world.house.now
     local changes, owners = compare(before, after)
@@ -145,6 +160,7 @@ local function extended(path, move, before, world)
         guests_only = path.guests_only, discount = path.discount, has_custom = path.has_custom or move.is_custom,
         excused = path.excused, perk = path.perk, has_answers = path.has_answers or move.has_answers }
     longer.times = now > path.times[#path.times] and with(path.times, now) or path.times
+    longer.taken = with(path.taken or {}, taken_by(before, after))
     longer.is_indirect = path.is_indirect
         or move.words and (move.words[1] ~= "book" or is_misspelled(world, move.words))
     if has_moved or made and not is_change and made.tickets[1] then

@@ -141,7 +141,12 @@ local function code_at(key)
     return prefix and key:sub(1, #prefix) == prefix and key:sub(#prefix + 1) or nil
 end
 
-local function is_data(key) return key:byte() ~= 1 or key:find(plugins.data.prefix, 1, true) == 1 or code_at(key) end
+--- Tells whether a key is one of the policy, of a plugin or of a code, and not part of Usher's own bookkeeping.
+---@param key string
+---@return boolean
+function World.is_data(key)
+    return key:byte() ~= 1 or key:find(plugins.data.prefix, 1, true) == 1 or code_at(key) ~= nil
+end
 
 --- Returns the code of a pass that the steps have issued, by the ID of its order. One that is tied to no order has the
 --- key "", and counts as that of the first order.
@@ -213,7 +218,7 @@ end
 function World:read_data()
     local before, data, new = self.state, nil, {}
     for key, value in pairs(self.house.store:written()) do
-        if is_data(key) then
+        if World.is_data(key) then
             if not data then
                 data = {}
                 for old_key, old in pairs(before.data) do data[old_key] = old end

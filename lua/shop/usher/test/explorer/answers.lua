@@ -52,6 +52,32 @@ local function search_question(beyond, party, question)
     end
 end
 
+--- Returns random answers to most questions of an event.
+---@param draw Draw
+---@param event string
+---@param tickets integer
+---@return table
+function M.draw(draw, event, tickets)
+    local answers, random = {}, draw.random
+    local function answer(question)
+        if random:chance(10) then return nil end
+        if question.type == "amount" and random:chance(50) then return draw:number() end
+        return random:pick(values_of(question, draw.terms.clues))
+    end
+    for _, question in ipairs(draw.twin:read("usher:questions", event) or {}) do
+        if question.per == "ticket" then
+            answers.tickets = answers.tickets or {}
+            for i = 1, tickets do
+                answers.tickets[i] = answers.tickets[i] or {}
+                answers.tickets[i][question.name] = answer(question)
+            end
+        else
+            answers[question.name] = answer(question)
+        end
+    end
+    return answers
+end
+
 ---@param beyond Beyond
 function M.search(beyond)
     local search = beyond.search

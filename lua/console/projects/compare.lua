@@ -1,0 +1,134 @@
+--- Runs the comparison of two policies for `policy diff`, `policy deploy` and `apply`: it reads what is needed from the
+--- folder and the cluster, keeps the time, and shows the progress. The search itself is in usher/test/compare.lua.
+local declared = require "base.console_declarations"
+local host = require "base.host"
+local native = require "console.native"
+local program = require "console.program"
+local verdict = require "node.rehearsal.verdict"
+
+local M = {}
+
+local EVENTS_MAX, SPEC_BYTES_MAX, PROGRESS_MS, PIPED_PROGRESS_MS = 200, 1 << 20, 200, 3000
+local SLOWDOWN_MAX = 10 -- On a machine that is busier still, the comparison takes longer, and does not do less.
+
+---@type FormArgument
+M.OPTION = { "compare", "bool", for_client = true,
+    help = "[compare the behaviour](../program/test-policy.md#compare-two-policies) also without a terminal" }
+
+--- Tells whether a deployment compares: for a person who watches it, or on request.
+---@param o Invocation
+---@return boolean
+function M.is_wanted(o) return o.compare or not o.no_test and program.can_ask(io.stderr) end
+
+--- Returns the Lua files beside a policy that belong to it, with its specs. They are read, and not run.
+---@param path string
+---@return table<string, string>
+function M.read_specs(path)
+    local kind, files = native.file_kind(path), {}
+    if not kind then return files end
+    local folder = kind == "folder" and path .. "/" or path:match "^.*/" or "./"
+    local is_whole_folder = kind == "folder" or path:match "[^/]*$" == "policy.lua"
+    local own_spec = path:match "[^/]*$":gsub("%.lua$", "") .. "_spec.lua"
+    for _, name in ipairs(native.list_folder(folder)) do
+        local is_wanted = name == own_spec or is_whole_folder and name:find "^[^.].*%.lua$"
+        local file <close> = is_wanted and not native.is_stream(folder .. name) and io.open(folder .. name, "rb") or nil
+        files[name] = file and file:read(SPEC_BYTES_MAX)
+    end
+    return files
+end
+
+--- Adds the lines that a rehearsal has run to a set, and returns the set.
+---@param ran table<string, true>
+---@param rehearsal? table Its report.
+---@return table<string, true>
+function M.with_rehearsal(ran, rehearsal)
+    for _, line in ipairs((rehearsal or {}).lines_run or {}) do ran[line] = true end
+    return ran
+end
+
+--- Returns the files of a stored policy, by default of the active one.
+---@param ask fun(...: string): any Runs a command, and returns its decoded response.
+---@param version? integer
+---@return table<string, string>
+function M.stored_files(ask, version)
+    version = version or (ask "usher:policies"[1] or { version = 0 }).version
+    local files = ask("usher:policies", tostring(version)).files
+    return version == 0 and { ["policy.lua"] = files["policy.lua"] } or files
+end
+
+--- Returns the cluster's enabled plugins, as `test.house` takes them.
+---@param ask fun(...: string): any
+---@return table[]
+function M.plugins(ask)
+    return host.require "usher.test.explorer.cluster_plugins"(function(name, file)
+        return ask("usher:plugins", name, file and "--only", file)
+    end)
+end
+
+---@return ClusterSample
+local function sample_of(ask)
+    local events, price_lists = {}, {}
+    for _, event in ipairs(ask("usher:events", "--upcoming", "--status", "open", "--limit", tostring(EVENTS_MAX))) do
+        events[#events + 1] = event.event and event
+    end
+    for i, one in ipairs(declared.first("price_lists", ask, {}) or {}) do price_lists[i] = one.price_list end
+    return { now = os.time() // 60 * 60000, events = events, price_lists = price_lists,
+        chart = function(id) return ask("usher:chart", id) end }
+end
+
+--- Returns the function that shows the progress, and the one that removes it.
+local function progress_line()
+    local is_terminal = native.is_terminal(io.stderr)
+    local interval = is_terminal and PROGRESS_MS or PIPED_PROGRESS_MS
+    local next_ms, is_shown = native.now_ms() + interval, false
+    local function erase()
+        if is_shown then io.stderr:write(program.erase_line()) end
+    end
+    return function(steps, has_found)
+        if native.now_ms() < next_ms then return end
+        erase()
+        io.stderr:write(("comparing: %d requests so far%s%s"):format(steps, has_found and ", and some differ" or "",
+            is_terminal and "" or "\n"))
+        next_ms, is_shown = native.now_ms() + interval, is_terminal
+    end, erase
+end
+
+--- What to compare.
+---@class ComparisonRequest
+---@field old Version
+---@field new Version
+---@field specs? table<string, string> As `read_specs` returns them for the new policy.
+---@field ask? fun(...: string): any Asks the cluster, if there is one.
+---@field ran? table<string, true> As in CompareOptions, and so is `moves`.
+---@field moves? integer
+
+--- Returns the report of a comparison.
+---@param request ComparisonRequest
+---@return string
+function M.report(request)
+    local options = { old = request.old, new = request.new, specs = request.specs, ran = request.ran,
+        moves = request.moves, cluster = request.ask and sample_of(request.ask) }
+    local started_ms, started_cpu = native.now_ms(), os.clock()
+    if not request.moves then
+        function options.seconds()
+            local passed = (native.now_ms() - started_ms) / 1000
+            return passed < 1 and passed or math.min(passed, (os.clock() - started_cpu) * SLOWDOWN_MAX)
+        end
+    end
+    local show, erase = progress_line()
+    local _ <close> = setmetatable({}, { __close = erase })
+    options.progress = show
+    host.open_to_specs()
+    return verdict.printable((host.require "usher.test.compare".run(options)))
+end
+
+--- Prints a comparison before a deployment. Whatever goes wrong in it, the deployment goes on.
+---@param request_of fun(): ComparisonRequest
+function M.inform(request_of)
+    local ok, result = pcall(function() return M.report(request_of()) end)
+    if ok then return io.stderr:write(result) end
+    local why = type(result) == "table" and result.message or tostring(result):match "[^\n]*"
+    program.note(verdict.printable("the policies were not compared: " .. why))
+end
+
+return M
