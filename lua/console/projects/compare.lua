@@ -118,7 +118,6 @@ function M.report(request)
     local show, erase = progress_line()
     local _ <close> = setmetatable({}, { __close = erase })
     options.progress = show
-    host.open_to_specs()
     return verdict.printable((host.require "usher.test.compare".run(options)))
 end
 

@@ -187,6 +187,8 @@ function M.run(options)
     result.is_same_code = not hunks[1] and options.old.plugins == options.new.plugins
     if result.is_same_code then return report.text(result), result end
 
+    core.mute(true) -- A policy that prints would do so in thousands of requests.
+    local _ <close> = setmetatable({}, { __close = function() core.mute(false) end })
     local sources, changed = sources_of(options, hunks)
     local shared, searches = comparison_of(options, hunks, terms_of(changed, sources), result), {}
     local noted, setup, unread = specs.read(options.specs or {})

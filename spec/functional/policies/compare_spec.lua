@@ -6,7 +6,10 @@ local json = require "cjson"
 
 local POLICY = [[
 local settings = require("usher.settings").declare { fare = { "int", default = 100 } }
-return policy { price = function(_, _, place) return place.category == "box" and %d * settings.fare or 0 end }
+return policy { price = function(_, _, place)
+    print "what a policy prints must stay out of the output"
+    return place.category == "box" and %d * settings.fare or 0
+end }
 ]]
 local PLUGIN = [[return plugin { name = "fee", usher = "0.8", settings = { fee = { "int", default = 1 } },
     price = function(tx, _, _, price) return price + tx.plugin.settings.fee end }]]

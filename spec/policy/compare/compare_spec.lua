@@ -79,7 +79,7 @@ describe("a comparison", function()
         assert.matches("^book %S+ ann %w+=infant$", last_words(by_line[9]))
         assert.same({ "money", "1000", "1100" }, { by_line[22].difference.kind, by_line[22].difference.old,
             by_line[22].difference.new })
-        assert.same({}, result.unexplained)
+        assert.equal(0, #result.unexplained, report)
     end)
 
     for _, case in ipairs {
@@ -101,7 +101,7 @@ describe("a comparison", function()
         local result, report = compared(changed("if math.random(10) == 1", "math.random(); if math.random(20) <= 2",
             'name = "late"', 'name = "too-late"', "tx.now > ask.event.start - 2 * HOUR",
             "ask.event.start - tx.now < 2 * HOUR"), 2500)
-        assert.same({}, result.examples, report)
+        assert.equal(0, #result.examples, report)
         assert.is_true(result.has_chance)
         assert.matches("no difference was found: policy.lua:4-5,15.", report, 1, true)
     end)

@@ -19,6 +19,7 @@
 #include "policy/trial/past_lib.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
+#include "policy/vm/diagnostics.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
@@ -607,6 +608,12 @@ static int core_source(lua_State *L)
     return 1;
 }
 
+static int core_mute(lua_State *L)
+{
+    diagnostics_mute_specs(lua_toboolean(L, 1));
+    return 0;
+}
+
 void house_new_class(lua_State *L, const char *name, const luaL_Reg *methods)
 {
     luaL_newmetatable(L, name);
@@ -624,6 +631,7 @@ void house_open(lua_State *L)
                                           { "plugin_bundle", core_plugin_bundle },
                                           { "bundle_of", core_bundle_of },
                                           { "source", core_source },
+                                          { "mute", core_mute },
                                           { NULL, NULL } };
     house_new_class(L, VM_NAME, vm_methods);
     house_new_class(L, STORE_NAME, store_methods);

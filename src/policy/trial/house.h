@@ -7,6 +7,7 @@
  * - bundle(path) returns a file or folder as a bundle, or nil, message, hint.
  * - bundle_of(text) returns a bundle with this text as its policy.lua.
  * - vm([zone]) returns a policy VM with the default policy. `zone` is the venue's time zone.
+ * - mute(is_muted) drops what policies print, or shows it again.
  * - store([level]) returns an empty store with this feature level.
  *
  * Methods of a VM:

@@ -81,10 +81,14 @@ void diagnostics_free(struct policy *p)
 
 /* ---- Printed text and tracebacks ---- */
 
+static _Thread_local bool are_specs_muted;
+
+void diagnostics_mute_specs(bool is_muted) { are_specs_muted = is_muted; }
+
 void diagnostics_print(struct policy *p, struct span line)
 {
     struct diagnostics *d = &p->diagnostics;
-    if (d->in_spec && !d->is_traced) {
+    if (d->in_spec && !d->is_traced && !are_specs_muted) {
         (void)printf("%.*s\n", SPAN_ARG(line));
     }
     /* `in_response` is set in an operator's dry run, and `is_traced` is set in the debugger. */

@@ -23,6 +23,8 @@ static inline bool diagnostics_wanted(const struct policy *p)
  * the line goes to standard output. In a dry run or in the debugger, the line is appended to the
  * buffer `printed`, which is limited to about PRINTED_BYTES_MAX bytes. */
 void diagnostics_print(struct policy *p, struct span line);
+/* Keeps all VMs of this thread from writing to standard output, or lets them write again. */
+void diagnostics_mute_specs(bool is_muted);
 
 /* Implements warn(text) of engine/rule_runner.lua. It prints each new text, and keeps it for
  * policy_warning(). */

@@ -8,7 +8,7 @@ local M = {}
 
 local json = core.json
 local ADMIN = { name = "test", access = "admin" }
-local IGNORED = collections.set_of "index policy policy_version"
+local IGNORED = collections.set_of "index policy policy_version passed_over" -- The last one names a rule.
 local WORDING = collections.set_of "text label message hint warnings"
 local MONEY = collections.set_of "price paid balance total amount"
 local FIRST = { price = 1, paid = 2, balance = 3, seats = 4, status = 5, expires_at = 6 }
