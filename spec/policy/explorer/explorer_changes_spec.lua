@@ -75,7 +75,7 @@ it("under prices that follow demand, a seat that is added evades no price that a
         rules = { rules.max_per_customer(6) }, price = function(_, _, place)
             local counts = place.event.counts
             return 4000 + 400 * math.min((counts.held + counts.booked) * 10 // place.event.seats_total, 5)
-        end]], { depth = 0, rows = { "A: ..............", "B: ......" } })
+        end]], { depth = 1, rows = { "A: ..............", "B: ......" } })
     local moves = {}
     for line in ("book 1 ann 1:A1, book 1 bob 1:A2..A7, add-seats $1 1:A8"):gmatch "[^,]+" do
         local words = require "usher.test.words".split(line)

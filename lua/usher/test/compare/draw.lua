@@ -384,8 +384,11 @@ local function starts_near(self, start)
 end
 
 --- Returns a step that adds a date like another, with its own start, attributes or ruleset.
-local function date_step(self)
-    local random, model = self.random, self:event()
+---@param model? table The other date. With it, the new one has the same ruleset, and otherwise any.
+---@return TwinStep?
+function Draw:date(model)
+    local random, is_copy = self.random, model ~= nil
+    model = model or self:event()
     if not model then return nil end
     local attributes = type(model.attributes) == "table" and model.attributes or {}
     local now = self.twin.state.now
@@ -399,10 +402,11 @@ local function date_step(self)
     local function words_for(minute) return { json.encode(starting(minute)) } end
     local part = { words = words_for(random:pick(starts)), words_for = words_for,
         values = function() return starts end }
-    if self.terms.attributes.all[1] and random:chance(60) then
+    if self.terms.attributes.all[1] and random:chance(50) then
         part = object(self, self.terms.attributes, random:chance(50) and attributes or starting(random:pick(starts)))
     end
     local ruleset = self.rulesets[1] and random:chance(50) and random:pick(self.rulesets)
+    if is_copy then ruleset = type(model.ruleset) == "string" and model.ruleset end
     local currency = type(model.currency) == "string" and model.currency
     return Draw.assembled({ words = { "add-event" } }, { { words = { "date" .. #self.twin:events() + 1, model.chart } },
         as_option({ name = "attributes" }, part), { words = currency and { "--currency", currency } or {} },
@@ -427,7 +431,7 @@ local function data_step(self)
     return Draw.assembled({ words = { "set" } }, { { words = { key } }, part })
 end
 
-local SCENERY = { time_step, time_step, time_step, time_step, date_step, date_step, crowd_step, data_step }
+local SCENERY = { time_step, time_step, time_step, time_step, Draw.date, Draw.date, crowd_step, data_step }
 
 --- Returns a random step, or nil. Give its shape and its outcome to `learn`.
 ---@return TwinStep?, string? shape

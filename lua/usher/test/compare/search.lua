@@ -308,6 +308,26 @@ local function vary_number(self, steps, at, index)
     end)
 end
 
+--- Plays the last purchase at a further date, with other starts or attributes.
+local function vary_date(self, steps)
+    local at = #steps
+    local function is_purchase(words) return words and words[3] and not words[2]:find "^%$" end
+    while at > 1 and not is_purchase(steps[at].words) do at = at - 1 end
+    local date = self.twin:trying(function()
+        self.twin:replay(steps, at - 1)
+        local event = steps[at].words and self.draw:event_named(steps[at].words[2])
+        return event and self.draw:date(event)
+    end)
+    if not date then return end
+    local varied, moved = { table.unpack(steps) }, collections.copy(steps[at])
+    moved.words, moved.parts, moved.command = { table.unpack(moved.words) }, nil, nil
+    moved.words[2], varied[at] = date.words[2], moved
+    table.insert(varied, at, date)
+    for index, part in ipairs(date.parts) do
+        if part.words_for then vary_number(self, varied, at, index) end
+    end
+end
+
 local function repeats_of(self)
     local count, numbers = REPEATS, self.shared.terms.numbers
     for _, number in ipairs(self.shared.random:chance(50) and numbers.all or numbers.changed) do
@@ -347,6 +367,7 @@ local function vary(self)
     local function run(f, ...) self.twin:trying(f, self, steps, ...) end
     run(vary_time, #steps)
     if #steps > 1 and random:chance(25) then run(vary_time, random:int(1, #steps - 1)) end
+    if self.shared.terms.reads_dates and random:chance(60) then run(vary_date) end
     for at = #steps, 1, -1 do
         for index, part in ipairs(steps[at].parts or {}) do
             local is_wanted = at == #steps or random:chance(at > #steps - 4 and 70 or 20)

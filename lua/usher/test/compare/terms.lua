@@ -13,6 +13,7 @@ local OBJECTS = collections.set_of "ask tx req place seat order event row usher 
 ---@class Terms
 ---@field clues Clues
 ---@field is_random boolean Whether the code mentions random numbers.
+---@field reads_dates boolean Whether it mentions the start or the attributes of an event.
 ---@field words Pool
 ---@field fields Pool What could be a field of metadata.
 ---@field attributes Pool
@@ -65,7 +66,8 @@ return function(changed, sources)
     local function pool(find) return { changed = find(near), all = unique(find(near), find(clues)) } end
     local terms = { clues = clues, words = pool(function(of) return of.words end), fields = pool(fields_in),
         attributes = pool(function(of) return of.attributes end), roles = pool(roles_in), keys = pool(keys_in),
-        numbers = pool(numbers_in), dates = {}, is_random = clues:mention "random" }
+        numbers = pool(numbers_in), dates = {}, is_random = clues:mention "random",
+        reads_dates = clues:mention("%.start", "attributes") }
     if not clues:mention "metadata" then terms.fields = { all = {}, changed = {} } end
     local values = { 0, 1, 2, 3, 5, 10, 100, 1000, 100000 }
     local spans = { MINUTE_MS, 20 * MINUTE_MS, HOUR_MS, 5 * HOUR_MS, DAY_MS, 4 * DAY_MS, 20 * DAY_MS, 90 * DAY_MS,
