@@ -11,7 +11,6 @@
 #define HANDOVERS        3
 #define HANDOVER_DISK_US 5000
 #define SETTLE_MS_MAX    60000
-#define GROW_MS_MAX      120000
 /* Longer than a clock's sample stays fresh. */
 #define TWO_CLOCKS_MS    15000
 #define GIVE_WAY_MS      5000
@@ -211,23 +210,6 @@ void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients)
 
 /* ---- Putting back ---------------------------------------------------------------------------- */
 
-/* Adds nodes until there are three voters. */
-static void grow(struct sim_world *w, struct members *m)
-{
-    const uint64_t start_ms = sim_now(w->sim);
-    while (sim_now(w->sim) - start_ms < GROW_MS_MAX) {
-        const struct sim_node *leader = world_leader(w);
-        if (!m->running_change && leader != NULL) {
-            if (voters_count(leader->cluster) >= 3) {
-                return;
-            }
-            (void)members_request_add(m);
-        }
-        members_step(m, false);
-        sim_run(w->sim, 20);
-    }
-}
-
 static void put_back(struct sim_world *w, struct sim_node *n)
 {
     world_crash(n, SIM_KILL);
@@ -257,7 +239,7 @@ static void put_back(struct sim_world *w, struct sim_node *n)
 void drill_put_back(struct sim_world *w, struct members *m, bool members_change)
 {
     if (members_change) {
-        grow(w, m);
+        members_grow(m);
     }
     const struct sim_node *leader = settled_leader(w, 3);
     if (leader == NULL || m->running_change) {

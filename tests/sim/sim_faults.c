@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cluster/core/core.h"
+#include "cluster/core/peers.h"
 
 #define LARGE_DISK_BYTES UINT64_C(1) << 40
 
@@ -366,7 +367,11 @@ static void take_image(struct sim_node *n)
 {
     struct sim *sim = n->w->sim;
     const bool is_sound = !n->corrupted && sim_disk_faults(n->env) == n->faults_before;
-    if (is_sound && n->cluster->applied > 0 &&
+    /* The only voter takes an entry that it finds on its disk as committed. If a power loss then
+     * removed that entry from the original, the image would have led alone. */
+    const bool is_writing_alone = voters_count(n->cluster) == 1 &&
+                                  n->cluster->raft.last_stored < log_cache_last(&n->cluster->log);
+    if (is_sound && !is_writing_alone && n->cluster->applied > 0 &&
         (!sim_has_image(sim, n->address) || sim_rand(sim, 400) == 0)) {
         sim_take_image(sim, n->address);
     }

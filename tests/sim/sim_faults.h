@@ -27,6 +27,10 @@ void members_wipe_outsiders(struct sim_world *w);
 bool members_request_add(struct members *m);
 /* Starts removing a member other than the leader. Returns false if that is not possible now. */
 bool members_request_remove(struct members *m);
+/* Adds nodes until there are three voters, for a limited time. It runs the simulation. */
+void members_grow(struct members *m);
+/* Kills a member and erases its disk. members_finished() replaces it once it runs again. */
+void members_erase(struct sim_node *n);
 /* Advances any remaining change. Returns true once none is running and no member has an erased
  * disk. */
 bool members_finished(struct members *m);
@@ -124,5 +128,10 @@ void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients);
  * have all entries and no removed node has its data, and no other fault follows until they have
  * them again. */
 void drill_put_back(struct sim_world *w, struct members *m, bool members_change);
+
+/* Images the only voter, grows the cluster, and lets the image commit without contact. It then
+ * meets the cluster and is restarted at random. It must stay out, and disturb nobody
+ * (sim_led_alone.c). */
+void drill_led_alone(struct sim_world *w, struct sim_clients *clients, struct members *m);
 
 #endif

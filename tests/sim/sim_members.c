@@ -11,6 +11,7 @@
 #include "sim_faults.h"
 
 #define POLL_MS        100
+#define GROW_MS_MAX    120000
 #define VOTERS_MAX     7
 #define FILE_NAMES_MAX 64
 
@@ -221,6 +222,30 @@ bool members_request_remove(struct members *m)
     return false;
 }
 
+void members_grow(struct members *m)
+{
+    struct sim_world *w = m->w;
+    const uint64_t start_ms = sim_now(w->sim);
+    while (sim_now(w->sim) - start_ms < GROW_MS_MAX) {
+        const struct sim_node *leader = world_leader(w);
+        if (!m->running_change && leader != NULL) {
+            if (voters_count(leader->cluster) >= 3) {
+                return;
+            }
+            (void)members_request_add(m);
+        }
+        members_step(m, false);
+        sim_run(w->sim, 20);
+    }
+}
+
+void members_erase(struct sim_node *n)
+{
+    n->in_member_change = n->erased = true;
+    wipe(n);
+    n->is_old_image = false;
+}
+
 static void begin_change(struct members *m)
 {
     struct sim_world *w = m->w;
@@ -258,8 +283,7 @@ static void begin_change(struct members *m)
     default:
         /* The other voters must form a majority without it. */
         if (in != NULL && no_change_running(l) && voters_of(&s) > 2) {
-            in->in_member_change = in->erased = true;
-            wipe(in);
+            members_erase(in);
             start_change(m, CHANGE_REPLACE, in->address, in->address);
             world_start(in);
         }

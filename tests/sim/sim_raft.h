@@ -29,6 +29,7 @@
     X(RARE_MATCH_LOWERED, "follower's acknowledgement withdrawn")                                  \
     X(RARE_PUT_BACK_COMPACTED, "node put back to before the leader's log")                         \
     X(RARE_PUT_BACK_ALONE, "node put back to when it was the only voter")                          \
+    X(RARE_QUARANTINE_RESTART, "quarantined node restarted")                                       \
     X(RARE_TWO_CLOCKS, "wrong clock beside a single right one")                                    \
     X(RARE_BATCH_INTERRUPTED, "batch continued by a new leader")                                   \
     X(RARE_STEADY_LEADER, "healthy leader beside a misbehaving minority")

@@ -155,6 +155,10 @@ static bool run_drills(struct run *r)
         drill_put_back(&r->w, &r->faults.members, r->plan.members);
         healthy = heal_and_settle(r);
     }
+    if (healthy && r->plan.images && r->plan.members) {
+        drill_led_alone(&r->w, r->clients, &r->faults.members);
+        healthy = heal_and_settle(r);
+    }
     if (healthy && r->plan.chores && r->plan.disk_us != 0) {
         drill_handovers(&r->w);
         healthy = heal_and_settle(r);

@@ -53,7 +53,7 @@ static bool had_disk_fault(const struct sim_node *n)
 static void on_fatal(void *arg, const struct error *e, bool stop_process)
 {
     struct sim_node *n = arg;
-    if (sim_is_ghost(n->env)) {
+    if (sim_is_ghost(n->env) || (n->is_old_image && !stop_process)) {
         return;
     }
     if (!had_disk_fault(n) && !(n->in_member_change && e->code == ERR_NOTREADY)) {
@@ -68,7 +68,7 @@ static void on_committed(void *arg, uint64_t index, uint64_t term, struct span e
 {
     struct sim_node *n = arg;
     (void)mine;
-    if (sim_is_ghost(n->env)) {
+    if (sim_is_ghost(n->env) || n->is_old_image) {
         return;
     }
     n->w->commits++;
@@ -116,7 +116,7 @@ static void on_restored(void *arg, struct store *store)
 static void on_accept(void *arg, struct env_stream *stream)
 {
     struct sim_node *n = arg;
-    if (n->running) {
+    if (n->running || n->is_old_image) {
         cluster_accept(n->cluster, stream);
     } else {
         n->env->ops->stream_close(stream);
@@ -237,9 +237,11 @@ void world_start(struct sim_node *n)
         return;
     }
     service_attach(n->service, n->cluster);
-    sim_jobs_start(n);
-    sim_raft_started(n->w->raft, n);
-    n->running = true;
+    if (!n->is_old_image) {
+        sim_jobs_start(n);
+        sim_raft_started(n->w->raft, n);
+        n->running = true;
+    }
     sim_listen(n->env, on_accept, n);
 }
 
@@ -293,7 +295,7 @@ static bool stop_cluster(struct sim_node *n, bool (*watch)(void *arg), void *arg
 
 void world_crash(struct sim_node *n, enum sim_crash how)
 {
-    if (!n->running) {
+    if (n->is_old_image ? n->start_failed : !n->running) {
         return;
     }
     world_resume(n);

@@ -41,7 +41,10 @@ struct sim_node {
     bool had_wrong_clock;
     /* The node was part of a membership change, so it may report that it was removed. */
     bool in_member_change;
-    bool erased;       /* The node's disk was erased, so its old identity must be replaced. */
+    bool erased; /* The node's disk was erased, so its old identity must be replaced. */
+    /* The node has a history of its own. Its process never counts as `running`, so no client uses
+     * it and no check reads it. world_start() and world_crash() must then alternate. */
+    bool is_old_image;
     bool start_failed; /* The node's last start failed. */
     bool corrupted;    /* A bit on the node's disk is flipped. */
     struct sim_rot rot;
