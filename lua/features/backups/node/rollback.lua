@@ -251,12 +251,28 @@ local function is_disputed()
     return standing.name() == "contested"
 end
 
---- Returns the store's branches, or closes the events if one has a client's change.
+--- Returns whether another member has written a branch although this node is alone. The node's data is then from
+--- before its cluster grew, and its own files in the store would close that cluster's events.
+---@param s OffsiteState
+---@param branch Branch
+local function shows_growth(node, s, branch)
+    local status = node.status()
+    for _, sign in pairs(#node.members() == 1 and s.sighting.signs or {}) do
+        local is_other_member = sign.cluster == status.cluster and sign.node ~= status.id
+        if is_other_member and offsite_files.folder_of(sign.address) == branch.folder then return true end
+    end
+    return false
+end
+
+--- Returns the store's branches, or closes the events if one has a client's change or further members.
 ---@param s OffsiteState
 ---@return Branch[]
 local function check_branches(node, s, forks)
     local list, last = branches.find(node, s.store, forks), 0
-    for _, branch in ipairs(list) do last = math.max(last, branch.has_changes and branch.last or 0) end
+    for _, branch in ipairs(list) do
+        branch.has_changes = branch.has_changes or shows_growth(node, s, branch)
+        if branch.has_changes then last = math.max(last, branch.last) end
+    end
     if last == 0 or is_overruling or standing.judgement().overrules then return list end
     report_store(node, s, last)
     return {}

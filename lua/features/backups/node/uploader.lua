@@ -265,7 +265,19 @@ local function tidy(node, s)
     lookout.pass(node, s, beaten)
 end
 
+--- In the store, the entries of an old image that has led alone would look like changes that its cluster has lost.
+local function lone_history_problem(node)
+    for _, member in ipairs(node.members()) do
+        if member.self and member.vitals.has_led_alone then
+            return { code = "CONFLICT", hint = "restart it with --rebuild",
+                message = "this node has led alone from an old image, so its history stays out of the store" }
+        end
+    end
+end
+
 local function run_round(node, s)
+    local lone_history = lone_history_problem(node)
+    if lone_history then return lone_history end
     look_for_base(s)
     if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS or s.judged ~= judged_text() then
         lookout.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
@@ -319,7 +331,7 @@ local function new_state(node, account)
         sighting = lookout.new_sighting(), rewrites = { count = 0 },
         is_closed = function() return rollback.is_closed(node) end }
     s.store = guarded_store.new(s3.open(account, send, now), function()
-        return standing.problem(node) or rollback.problem(node) or not s.compared and {
+        return lone_history_problem(node) or standing.problem(node) or rollback.problem(node) or not s.compared and {
             code = "CONFLICT", hint = "run `backup-offsite`",
             message = "this node has not compared the store with its own history yet" } or nil
     end)
