@@ -26,6 +26,7 @@ local SCENES = {
     { "exchanges", "exchanges tickets to another date, and collects or refunds the difference" },
     { "refunds", "refunds in cash what a removed gift card has paid" },
     { "binds", "records only the amounts that it has shown" },
+    { "uncancel", "takes back a cancellation, or says why it cannot" },
     { "more", "makes the rarer changes, each with its amounts and a reason" },
     { "overrides", "shows a rule's hint on a phone, and lets only a manager override it" },
     { "keeps", "keeps and sells house seats, closes online sales, and adds a name to the waiting list" },

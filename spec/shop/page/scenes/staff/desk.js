@@ -502,6 +502,27 @@ exports.more = async (tools) => {
     assert.deepEqual([seats[1].seat, seats[1].type, balance], ["Stalls-A2", "child", 0]);
 };
 
+exports.uncancel = async (tools) => {
+    const { visit, must, show } = desk(tools);
+    await show("uncancel", "Electra", 24);
+    const { order } = await must("sell", { event: "uncancel", customer: "ula", seats: ["Balcony-A1"], method: "card", name: "Ula" });
+    await must("cancel", { order });
+    const { order: other } = await must("hold", { event: "uncancel", customer: "vi", seats: ["Balcony-A1"] });
+    const page = await visit(`/staff/orders/${order}`), dialog = page.getByRole("dialog");
+    await press(page, "Take back the cancellation");
+    await page.getByText("is no longer available").waitFor();
+    await inspect(page, "counter-uncancel-refused");
+    await must("release", { order: other });
+    await press(page, "Take back the cancellation");
+    await dialog.getByText("booked again for £26.50").waitFor();
+    await inspect(page, "counter-uncancel");
+    await press(dialog, "Book again");
+    await page.getByRole("button", { name: "Cancel 1 seat" }).waitFor();
+    await inspect(page, "counter-uncancelled");
+    const { status, balance, refund_owed: owed } = await must("order", { order });
+    assert.deepEqual([status, balance, owed ?? 0], ["booked", 0, 0]);
+};
+
 exports.taxes = async (tools) => {
     const { visit, must, show } = desk(tools);
     await show("taxes", "Antigone", 24);

@@ -59,6 +59,21 @@ export async function confirmCancellation(desk, command, request, { question, ve
     await desk.showOrder(after, done, after.status === "held" ? "" : settlementText(after.settlement));
 }
 
+/** Returns the button that takes back an order's cancellation, and the place for a refusal.
+ * @param {OrderDesk} desk @param {Order} order */
+export function uncancelButton(desk, { order, status, booked_at: bookedAt }) {
+    if (status !== "cancelled" || !bookedAt || !can("uncancel")) return [];
+    const errorSlot = h("div");
+    async function uncancel() {
+        const { price, balance, currency } = await dryRun("usher:uncancel", { order });
+        const text = h("div", { class: "stack" }, h("p", null, t("uncancel-text", { amount: money(price, currency) })),
+            balance > 0 && h("p", { class: "note" }, t("uncancel-due", { amount: money(balance, currency) })));
+        if (!await confirmDialog(t("uncancel-question"), t("uncancel-verb"), { text, dismiss: t("keep-cancelled") })) return;
+        await desk.showOrder(await runCommand("usher:uncancel", { order }), t("uncancelled"));
+    }
+    return [actionButton({ id: "uncancel" }, t("uncancel"), errorSlot, uncancel), errorSlot];
+}
+
 /** Returns the codes of the gift cards that an order has bought. The list is filled when they have loaded.
  * @param {Order} order */
 function giftCards(order) {

@@ -12,7 +12,7 @@ import { staffUrl } from "../parts/go.js";
 import { confirmDialog } from "../parts/problem.js";
 import { settlementText } from "../parts/settlement.js";
 import { pluginSlot } from "../plugins/registry.js";
-import { billSection, confirmCancellation } from "./bill_section.js";
+import { billSection, confirmCancellation, uncancelButton } from "./bill_section.js";
 import { brokenButton } from "./broken_seat.js";
 import { actionButton, placeArguments } from "./fields.js";
 import { exceptionButtons } from "./more_dialog.js";
@@ -269,7 +269,8 @@ export function orderPanel(desk, task) {
         otherEvents.length > 0 && otherEventsNote(order, otherEvents),
         paymentPanel(desk, order), printButton(order, desk.venue),
         canChange ? actions
-            : [isLive(order) && billSection(desk, order), receiptLink(order), ...exceptionButtons({ desk, order, places: [] })],
+            : [isLive(order) && billSection(desk, order), receiptLink(order), ...uncancelButton(desk, order),
+                ...exceptionButtons({ desk, order, places: [] })],
         canChange && order.status === "booked" && admission(order, event),
         answerList(order, event), orderSlot(desk, order, picked), orderHistory(desk, order));
 }
@@ -281,7 +282,7 @@ export function itemOrderView(first, venue) {
     const desk = { prices: null, async showOrder(order, text, todo) {
         fill(element, orderHeader(order), todo && h("p", { class: "note" }, h("strong", null, todo)),
             isLive(order) && billSection(desk, order), paymentPanel(desk, order),
-                ...exceptionButtons({ desk, order, places: [] }),
+                ...uncancelButton(desk, order), ...exceptionButtons({ desk, order, places: [] }),
             printButton(order, venue), receiptLink(order), orderSlot(desk, order), orderHistory(desk, order));
         if (!text) return;
         element.focus();

@@ -135,6 +135,13 @@ export default {
         "checked-in": "{admitted} of {places} checked in at {time}.",
 
         "paid": "Paid: {amount}.",
+        "uncancel": "Take back the cancellation",
+        "uncancel-question": "Take back the cancellation?",
+        "uncancel-text": "The order will be booked again for {amount}, with the same tickets. The cancellation’s refund and fees no longer apply.",
+        "uncancel-due": "{amount} will still be due.",
+        "uncancel-verb": "Book again",
+        "keep-cancelled": "Leave it cancelled",
+        "uncancelled": "The order is booked again.",
         "kept-besides": "Kept on cancellation, besides the total: {amount}.",
         "balance-due": "Balance due: {amount}.",
         "refund-owed": "Refund owed: {amount}.",
