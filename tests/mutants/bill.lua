@@ -72,6 +72,18 @@ local mutants = {
         spec = "spec/shop/policy/orders/kept_terms_spec.lua", case = "the most that its ticket costs",
     },
     {
+        name = "equal-seat-repriced", breaks = "a ticket keeps its terms on an equal seat",
+        file = "src/policy/tx/orders/prices/move_price.c",
+        from = "(pairs.is_equal[i] && !m->is_correction)", to = "(pairs.is_equal[i] && m->is_correction)",
+        spec = "spec/shop/policy/orders/equal_seats_spec.lua", case = "after a price cut",
+    },
+    {
+        name = "uncancel-after-refund", breaks = "no cancellation is taken back while a provider may be refunding it",
+        file = "lua/features/cancellations/cancelled_bookings.lua",
+        from = "order.refund_owed > 0 and", to = "order.refund_owed < 0 and",
+        spec = "spec/shop/policy/online_payments/payment_returns_spec.lua", case = "take the cancellation back",
+    },
+    {
         name = "gift-uses-pass", breaks = "a ticket that staff give away uses no pass",
         file = "lua/shop/features/code_uses/counters.lua",
         from = "records.used_tickets(tx, order, use)", to = "records.counted_tickets(tx, order.seats)",

@@ -345,7 +345,7 @@ function Tx:ledger_page(filter) end
 function Tx:ledger_count() end
 
 --- Moves an order to other seats or standing places. The policy's rules check the move. A hold is priced again. In a
---- booking, only the tickets that are moved or added get today's prices.
+--- booking, only the tickets that are added, or get another event, category or type, get today's prices.
 ---@param order Order The order.
 ---@param seats SeatLike[] All places that the order has after the move.
 ---@param options? MoveOptions What the move bypasses, and how its tickets are priced.
@@ -651,7 +651,8 @@ function Tx:event_remove(event) end
 --- Restores an order that was cancelled because its event was removed or called off. The order's unpaid refunds are
 --- cancelled. The `take` and `booked` hooks run, but cannot reject the change.
 ---@param order Order The order. If it has not ended, only its payments change.
----@param event Event|nil The event, which has been added again if it was removed. With nil, only the payments change.
+---@param event Event|true|nil The event, added again if it was removed. With nil, only the payments change.
+--- `true` restores an order that has only items.
 ---@param kept integer By how much the cancellation raised the fees that the venue keeps.
 ---@param options? { at?: integer, held_until?: integer, unpaid?: boolean, add_places?: function, pay_again?: function }
 --- `at` is the time of the cancellation. Refunds from before it stay owed. `held_until` is the expiry time of an order
