@@ -91,6 +91,13 @@ describe("the counter", function()
         play(own, "staff/desk", "wraps", { seconds = 300 })
     end)
 
+    it("shows the fee of the policy's terms when staff cancel, and lets a manager override their deadline", function()
+        local own = theatre.open { n = 1, policy = POLICY }
+        finally(function() own:close() end)
+        add_hall(own)
+        play(own, "staff/desk", "terms", { seconds = 300 })
+    end)
+
     it("erases a person with more orders than it lists, and nobody else", function()
         play(c, "staff/desk", "erasesRegular", { seconds = 300 })
     end)

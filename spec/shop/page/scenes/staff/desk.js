@@ -561,8 +561,8 @@ exports.taxes = async (tools) => {
 
 exports.wraps = async (tools) => {
     const { visit, must, show } = desk(tools);
-    const manual = require("node:fs").readFileSync("docs/program/commands.md", "utf8");
-    await must("deploy-policy", { source: manual.match(/-- phone\/policy.lua\n([^]*?)```/)[1] });
+    const fixture = require("node:fs").readFileSync("spec/support/phone_fee.lua", "utf8");
+    await must("deploy-policy", { source: fixture.match(/\[\[\n([^]*)\]\]/)[1] });
     await must("install-plugin", { yes: true, source: JSON.stringify({ "plugin.lua": `return plugin { name = "reasons",
         wrappers = { cancel = { options = { why = { { "ill", "other" }, help = "reason" },
             via = { "string", means = "method", help = "paid back by" } },
@@ -584,4 +584,29 @@ exports.wraps = async (tools) => {
     assert.equal((await must("order", { order })).refund_owed, 2300);
     await must("change-plugin", { name: "reasons", verb: "remove" });
     await must("rollback-policy", {});
+};
+
+exports.terms = async (tools) => {
+    const { must, show, visit } = desk(tools);
+    await must("deploy-policy", { source: `return policy { price = function() return 2500 end,
+        return_fee = require("usher.rules").fee_schedule { cancel = { { to = "-48h", price = 600 } } } }` });
+    const dialogs = [];
+    for (const [event, hours] of [["early", 100], ["late", 24]]) {
+        await show(event, "Macbeth", hours);
+        const { order } = await must("sell", { event, customer: "pia", seats: ["Stalls-A1"], method: "cash" });
+        const page = await visit(`/staff/orders/${order}`);
+        await press(page, "Cancel 1 seat");
+        dialogs.push({ order, page, dialog: page.getByRole("dialog") });
+    }
+    const [early, { order, page, dialog }] = dialogs;
+    await early.dialog.getByText("Cancellation fee: £6.00").waitFor();
+    await early.dialog.getByText("Refund £19.00", { exact: true }).waitFor();
+    await dialog.getByText("The terms no longer allow this").waitFor();
+    await dialog.locator("#override").press("Enter");
+    await page.getByLabel("Reason").fill("illness");
+    await page.keyboard.press("Enter");
+    await dialog.getByText("Refund £25.00", { exact: true }).waitFor();
+    await press(dialog, "Cancel 1 seat");
+    await page.getByRole("button", { name: "Mark as refunded" }).waitFor();
+    assert.equal((await must("order", { order })).refund_owed, 2500);
 };
