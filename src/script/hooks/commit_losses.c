@@ -1,4 +1,4 @@
-/* A linked list, because a node has few scripts. commit_cursors.c saves it. */
+/* A linked list, because a node has few scripts. cursor_file.c saves it. */
 #include "script/hooks/commit_losses.h"
 
 #include "base/mem.h"
