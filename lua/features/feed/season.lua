@@ -1,17 +1,47 @@
 --- What this feature brings to a generated season (usher/test/season/parts.lua).
 local Copy = require "features.feed.test_copy"
+local collections = require "base.collections"
+local script_side = require "usher.test.script_side"
+
+local json = require("usher.test.core").json
 
 local PAGE = 3 -- Most steps that change several orders then need several pages.
+--- Comparing everything after each write would double a season's time.
+local WRITES_PER_COMPARISON = 20
 
---- A copy that follows the feed equals the house, and never has to start again.
+--- Returns the orders that the hook `commit` has named since the last call.
+local function named_by_commits(season)
+    local named = {}
+    for _, text in ipairs(script_side.of(season.house):current():take_commits()) do
+        local entry = json.decode(text)
+        for _, id in ipairs(collections.join(entry.orders, entry.removed_orders or {})) do named[id] = true end
+    end
+    return named
+end
+
+--- Returns how the copy differs in the orders that the season has seen change.
+local function difference_in(step, copy)
+    for _, change in ipairs(step.changed) do
+        local order = change.now.order and collections.copy(change.now.order)
+        if order then order.index = nil end
+        local difference = Copy.compare(copy.orders[change.id], order, "orders/" .. change.id)
+        if difference then return difference end
+    end
+end
+
+--- A copy that follows the feed equals the house and never starts again, and `commit` names each order in the feed.
 ---@type SeasonLaw
 local function copy(season, step, memory)
     if step.wrote == false then return nil end
     local function read(name, ...) return assert(season:read("usher:" .. name, ...)) end
-    memory.copy = memory.copy or Copy.new()
-    memory.copy:follow(read, PAGE)
+    local is_first, named = not memory.copy, named_by_commits(season)
+    memory.copy, memory.writes = memory.copy or Copy.new(), (memory.writes or 0) + 1
+    for _, id in ipairs(memory.copy:follow(read, PAGE)) do
+        if not (named[id] or is_first) then return ("the feed lists order %s, which no commit has named"):format(id) end
+    end
     if memory.copy.resets > 0 then return "the feed has told the copy to start again" end
-    return memory.copy:difference(read)
+    if memory.writes % WRITES_PER_COMPARISON == 0 then return memory.copy:difference(read) end
+    return difference_in(step, memory.copy)
 end
 
 ---@type SeasonPart

@@ -4,6 +4,7 @@
 ---@field orders table<string, table>
 ---@field events table<string, table>
 ---@field cursor? string
+---@field index? integer The log index of the last page.
 ---@field resets integer How often the feed has said to start again.
 local Copy = {}
 Copy.__index = Copy
@@ -26,7 +27,7 @@ function Copy:read_page(read, limit)
     for _, gone in ipairs(page.removed) do
         if gone.order then self.orders[gone.order] = nil else self.events[gone.event] = nil end
     end
-    self.cursor = page.cursor
+    self.cursor, self.index = page.cursor, page.index
     return page
 end
 
@@ -45,7 +46,9 @@ function Copy:follow(read, limit)
 end
 
 --- Returns the path at which two values first differ, with both values.
-local function first_difference(copied, real, path)
+---@param path string
+---@return string?
+function Copy.compare(copied, real, path)
     if type(copied) ~= "table" or type(real) ~= "table" then
         if copied == real then return nil end
         local function shown(value) return type(value) == "table" and "present" or tostring(value) end
@@ -53,7 +56,7 @@ local function first_difference(copied, real, path)
     end
     for _, side in ipairs { copied, real } do
         for key in pairs(side) do
-            local found = first_difference(rawget(copied, key), rawget(real, key), path .. "/" .. key)
+            local found = Copy.compare(rawget(copied, key), rawget(real, key), path .. "/" .. key)
             if found then return found end
         end
     end
@@ -75,8 +78,8 @@ end
 ---@param read CopyReader
 ---@return string?
 function Copy:difference(read)
-    return first_difference(self.orders, listed(read, "order"), "orders")
-        or first_difference(self.events, listed(read, "event"), "events")
+    return Copy.compare(self.orders, listed(read, "order"), "orders")
+        or Copy.compare(self.events, listed(read, "event"), "events")
 end
 
 return Copy

@@ -443,13 +443,35 @@ static int host_follow_commits(lua_State *L)
     h->copy->describe = lua_toboolean(L, 2) ? hook_commit_json : NULL;
     buf_clear(&h->copy->described);
     h->commits_at = 0;
+    h->keeps_commits = false;
     return 0;
+}
+
+static int host_take_commits(lua_State *L)
+{
+    struct spec_host *h = check_host(L);
+    struct buf *commits = &h->copy->described;
+    h->copy->describe = hook_commit_json;
+    h->keeps_commits = true;
+    if (commits->failed) {
+        return luaL_error(L, "out of memory");
+    }
+    lua_newtable(L);
+    for (size_t at = 0; at < commits->len; at += strlen((const char *)commits->data + at) + 1) {
+        lua_pushstring(L, (const char *)commits->data + at);
+        lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+    }
+    buf_clear(commits);
+    return 1;
 }
 
 /* Fires the hook `commit` for one log entry. Returns false if none is waiting. */
 static bool fire_commit(struct spec_host *h)
 {
     struct buf *commits = &h->copy->described;
+    if (h->keeps_commits) {
+        return false;
+    }
     if (h->commits_at >= commits->len || commits->failed) {
         buf_clear(commits);
         h->commits_at = 0;
@@ -783,6 +805,7 @@ int luaopen_usher_house(lua_State *L)
                                         { "modules", script_modules },
                                         { "start_newest", host_start_newest },
                                         { "follow_commits", host_follow_commits },
+                                        { "take_commits", host_take_commits },
                                         { "step", host_step },
                                         { "reply", host_reply },
                                         { "ran", host_ran },

@@ -22,6 +22,7 @@
  * - load(name, text, modules) loads a node script. It returns nothing, or the error.
  * - start_newest() fires the hook `start` of that script.
  * - follow_commits(on) sets whether the store's next writes fire the hook `commit`.
+ * - take_commits() returns the payloads for `commit` since its last call, and keeps the next ones.
  * - answer(id, json) answers the output with which a client script has asked its client.
  * - add_built_in() adds the built-in node commands. Those that need a cluster raise an error.
  * - commands() returns the definitions of all transaction and node commands, each as JSON.

@@ -56,10 +56,11 @@ struct spec_host {
     DEQUE(struct spec_work) work;
     struct buf messages; /* The spec has read those before `messages_at`. */
     size_t messages_at;
-    size_t commits_at; /* The hooks have got the entries before this byte of copy->described. */
-    struct buf fakes;  /* The name of each fake command, between two newlines. */
-    struct buf path;   /* The file that is open. */
-    struct buf json;   /* Scratch space for the definition of a command. */
+    bool keeps_commits; /* They wait for take_commits(), and fire no hook. */
+    size_t commits_at;  /* The hooks have got the entries before this byte of copy->described. */
+    struct buf fakes;   /* The name of each fake command, between two newlines. */
+    struct buf path;    /* The file that is open. */
+    struct buf json;    /* Scratch space for the definition of a command. */
 };
 
 static inline struct spec_host *spec_host_of(const struct scripts *s)

@@ -1,6 +1,7 @@
 -- Labels: first
 --- Plays the scene of each feature and each shipped plugin on a real node, so that `./dev test` touches them all.
 --- A folder without a scene fails, and so does a scene that checks nothing of its folder.
+local Witness = require "spec.support.feed"
 local cluster = require "spec.support.cluster"
 local payments = require "spec.shop.support.payments"
 local plugin_cluster = require "spec.support.plugin_cluster"
@@ -187,7 +188,14 @@ end
 table.sort(names_of_features)
 
 describe("a real node", function()
-    local shared
+    local shared, witness
+
+    local function assert_changes_arrive()
+        process.wait_for("the feed and the webhook have all changes", 30, function()
+            local problem = witness:problem(function(...) return shared:must(1, ...) end)
+            return not problem, problem
+        end)
+    end
 
     local function begin(name)
         c, event, checked = shared, name, {}
@@ -196,13 +204,21 @@ describe("a real node", function()
 
     local function start_node()
         local profile = PROFILE:format(cluster.free_port()) -- Nothing listens there. The scenes read the mailbox.
-        shared = plugin_cluster.new { n = 1, profile = profile, web = "guests = { share = 0.5, seats = 1 }" }
+        witness = Witness.new()
+        shared = plugin_cluster.new { n = 1, profile = profile .. ", " .. witness.profile,
+            web = "guests = { share = 0.5, seats = 1 }" }
         shared:must(1, "deploy-policy", POLICY)
         shared:must(1, "add-chart", "hall", "A 1-10")
+        assert_changes_arrive()
+    end
+
+    local function stop_node()
+        shared:close()
+        witness:close()
     end
 
     setup(start_node)
-    teardown(function() shared:close() end)
+    teardown(stop_node)
 
     it("has a folder for every scene", function()
         for _, file in ipairs(entries_of "spec/shop/scenes/features") do assert(folders[file:sub(1, -5)], file) end
@@ -220,16 +236,18 @@ describe("a real node", function()
             local names = entry_points(folder)
             assert_checked(names)
             if #names == 0 and uv.fs_stat(folder .. "/stored.lua") then assert_stored(folder, since) end
+            assert_changes_arrive()
         end)
     end
 
     for _, name in ipairs(entries_of "lua/plugins") do
         it("runs the plugin " .. name, function()
-            shared:close() -- The rehearsal of an installation would replay all earlier installations.
+            stop_node() -- The rehearsal of an installation would replay all earlier installations.
             start_node()
             begin("plugin-" .. name)
             play("plugins", name)
             assert_checked(plugin_entry_points(name))
+            assert_changes_arrive()
         end)
     end
 end)

@@ -124,13 +124,11 @@ function M.promotion_keeps_sales(copy, kept)
     end
 end
 
---- Law 19. `feed` is a FeedCopy, which catches up first. It may start again only if data was destroyed.
-function M.feed_is_exact(v, feed, was_harmed)
-    local function read(...) return v:must(...) end
-    feed:follow(read, 5)
-    if feed.resets > 0 and not was_harmed then return "law 19: the feed was reset, although nothing was lost" end
-    local difference = feed:difference(read)
-    return difference and "law 19: " .. difference
+--- Law 19. The copy may start again only if data was destroyed.
+function M.changes_arrive(v, was_harmed)
+    local problem = v.witness:problem(function(...) return v:must(...) end)
+    if v.witness.copy.resets > 0 and not was_harmed then problem = "the feed was reset, although nothing was lost" end
+    return problem and "law 19: " .. problem
 end
 
 return M

@@ -1,6 +1,5 @@
 --- Draws and plays the story of a disaster (docs/internals/testing.md#generated-disasters). A story is text, such as
 --- "3 machines; put-back 1 2 3 + store-down; replace-key". The troubles of one step strike at the same time.
-local FeedCopy = dofile "lua/features/feed/test_copy.lua"
 local copies = require "spec.shop.support.disasters.copy"
 local files = require "spec.support.files"
 local laws = require "spec.shop.support.disasters.laws"
@@ -156,12 +155,6 @@ function Play:sell(troubles)
     return last, process.wait_for("a checkout", self.patience, function() return v:check_out() end)
 end
 
---- Lets the copy of the feed catch up, and returns how it then breaks law 19, or nil.
-function Play:follow_feed()
-    self.feed = self.feed or FeedCopy.new()
-    return laws.feed_is_exact(self.v, self.feed, self.was_harmed)
-end
-
 function Play:judge_copy()
     local problem = self.copy and laws.copy_is_harmless(self.v, self.copy, self.v:state(), self.was_harmed)
     if problem then error(problem, 0) end
@@ -208,7 +201,7 @@ function Play:verdict(is_last)
     local state = v:state()
     local problems = { (laws.buyers_served(v, state, operator.rows, operator.told)) }
     problems[#problems + 1] = laws.invoices_shown(v, state)
-    problems[#problems + 1] = self:follow_feed()
+    problems[#problems + 1] = laws.changes_arrive(v, self.was_harmed)
     if is_last or not problems[1] then problems[#problems + 1] = self:judge_store(state) end
     return problems[1] and table.concat(problems, "\n")
 end
@@ -238,7 +231,10 @@ function Play:step(troubles)
         if TROUBLES[name].way then self:make_copy(TROUBLES[name].way) end
     end
     local last, paying = self:sell(troubles)
-    self:follow_feed() -- It gets the sales that the disaster may take back.
+    process.wait_for("the last changes arrive", self.patience, function() -- The disaster may take them back.
+        local problem = laws.changes_arrive(v, self.was_harmed)
+        return not problem, problem
+    end)
     local harmed = self:strike(troubles)
     self.was_harmed = self.was_harmed or harmed > 0
     if self.copy then -- It must stay a copy if it starts while the venue is down.

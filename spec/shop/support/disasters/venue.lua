@@ -1,4 +1,5 @@
 --- The venue of a generated disaster: machines with a node each, a store, a relay, a fake Stripe, and its buyers.
+local Witness = require "spec.support.feed"
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local http = require "socket.http"
@@ -17,7 +18,7 @@ local PRICE, SEATS, SECONDS = 2500, 200, 120
 local PROFILE = [[return { default = { nodes = { NODES }, data = "DIR/disk", master_key = file "DIR/key",
     archive = { dir = "DIR/disk/archive", offsite_wait = "60s", alive_for = "4s" },
     web = { listen = "localhost:WEB", url = "http://localhost:WEB", proxies = { "127.0.0.1" } },
-    mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:RELAY", tls = "none" }, PAYMENTS } }]]
+    mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:RELAY", tls = "none" }, WEBHOOKS, PAYMENTS } }]]
 
 ---@class DisasterSale
 ---@field order string
@@ -186,9 +187,9 @@ local function open(n)
             { out = c.dir .. "/relay.out" }),
         process.start({ "node", "spec/shop/support/payments/serve.mjs", "stripe", tostring(api_port),
             tostring(self.control_port), payments.KEY }, { out = c.dir .. "/provider.out" }) }
-    self.store = stores.start()
+    self.store, self.witness = stores.start(), Witness.new()
     self.profile = PROFILE:gsub("%u+", { NODES = c:addresses():gsub("[^,]+", '"%0"'), WEB = self.web_port,
-        RELAY = relay_port, PAYMENTS = payments.profile(api_port) })
+        RELAY = relay_port, WEBHOOKS = self.witness.profile, PAYMENTS = payments.profile(api_port) })
     self:write_down()
     for i = 1, n do
         self.all[i] = i
@@ -217,6 +218,7 @@ function M.open(n) return cluster.set_up(function() return open(n) end) end
 function Venue:close(keeps_files)
     for _, fake in ipairs(self.fakes) do fake:kill() end
     self:halt "sigkill"
+    self.witness:close()
     if keeps_files then return self.store.process:kill() end
     self.store:close()
     self.c:close()

@@ -1,0 +1,60 @@
+--- Law 19 on real nodes: a copy that follows the feed equals the cluster, and a webhook has named each order that the
+--- feed lists, or has got `missed`. Removals are left out, because ageing and retiring send no message.
+local Copy = dofile "lua/features/feed/test_copy.lua"
+local shop = require "spec.support.shop"
+local json = require "cjson"
+
+local Witness = {}
+Witness.__index = Witness
+
+--- `profile` has the webhook for the nodes' profile.
+function Witness.new()
+    local receiver = shop.start()
+    return setmetatable({ copy = Copy.new(), receiver = receiver, profile = shop.profile(receiver.port),
+        unnamed = {}, named_at = {}, seen = 0, gaps = 0, missed_at = 0 }, Witness)
+end
+
+function Witness:close() self.receiver.close() end
+
+local function read_messages(self)
+    for i = self.seen + 1, #self.receiver.requests do
+        local request = self.receiver.requests[i]
+        local message = json.decode(request.body)
+        if message.type == "missed" then
+            self.gaps, self.missed_at = self.gaps + 1, math.max(self.missed_at, message.data.index)
+        elseif message.data.order then
+            self.named_at[message.data.order] = tonumber(request.headers["webhook-id"]:match "_(%d+)_%d+$")
+        end
+    end
+    self.seen = #self.receiver.requests
+end
+
+--- The webhook may be behind, so what it still owes is kept with the index after which the order has changed.
+local function follow(self, read)
+    local since, resets = self.copy.index, self.copy.resets
+    local ids = self.copy:follow(read, 5)
+    if self.copy.resets > resets then
+        self.unnamed, self.gaps_needed = {}, self.gaps_before + 1
+    elseif since then
+        for _, id in ipairs(ids) do self.unnamed[id] = self.copy.orders[id] and since end
+    end
+    self.gaps_before = self.gaps
+end
+
+--- Lets the copy catch up, and returns what breaks the law now, or nil. Repeat it while messages are on their way.
+---@param read CopyReader
+---@return string?
+function Witness:problem(read)
+    follow(self, read)
+    read_messages(self)
+    for id, since in pairs(self.unnamed) do
+        if math.max(self.named_at[id] or 0, self.missed_at) <= since then
+            return ("no webhook message has named order %s after entry %d"):format(id, since)
+        end
+        self.unnamed[id] = nil
+    end
+    if self.gaps < (self.gaps_needed or 0) then return "the feed was reset, but the webhook has got no `missed`" end
+    return self.copy:difference(read)
+end
+
+return Witness
