@@ -1,6 +1,20 @@
 --- The mutants of src/store. init.lua describes the fields.
 return {
     {
+        name = "change-not-stamped", breaks = "the feed lists an order of which only a field has changed",
+        file = "src/store/effects/effects_impl.h",
+        from = "return o == NULL || order_changed_index(o) != s->index;",
+        to = "return o == NULL;",
+        test = "test_feed", case = "test_only_level_9_stamps",
+    },
+    {
+        name = "cursor-outlives-put-back", breaks = "a cursor from a history that was taken back is reset",
+        file = "src/store/history_record.c",
+        from = "return index <= s->index && store_history_leader(s, index) == leader;",
+        to = "return index <= s->index;",
+        test = "test_feed", case = "test_history_keeps_the_last_leaders",
+    },
+    {
         name = "tally-keeps-lost-booking", breaks = "an event's totals follow every change of its bookings",
         file = "src/store/undo.c",
         from = "    tallies_touch(s, u->number, from);\n",

@@ -1,6 +1,7 @@
 --- What this feature brings to a generated season (usher/test/season/parts.lua).
 local Copy = require "features.feed.test_copy"
 local collections = require "base.collections"
+local requests = require "usher.test.season.requests"
 local script_side = require "usher.test.script_side"
 
 local json = require("usher.test.core").json
@@ -19,13 +20,12 @@ local function named_by_commits(season)
     return named
 end
 
---- Returns how the copy differs in the orders that the season has seen change.
-local function difference_in(step, copy)
+--- Returns whether the copy differs from the orders that the season has seen change.
+local function seems_wrong(step, copy)
     for _, change in ipairs(step.changed) do
         local order = change.now.order and collections.copy(change.now.order)
         if order then order.index = nil end
-        local difference = Copy.compare(copy.orders[change.id], order, "orders/" .. change.id)
-        if difference then return difference end
+        if Copy.compare(copy.orders[change.id], order, change.id) then return true end
     end
 end
 
@@ -33,15 +33,21 @@ end
 ---@type SeasonLaw
 local function copy(season, step, memory)
     if step.wrote == false then return nil end
-    local function read(name, ...) return assert(season:read("usher:" .. name, ...)) end
+    -- `season:read` may repeat an answer from before a failed action or another law changed something.
+    local function read(name, ...)
+        local ok, text = requests.command(season, { "usher:" .. name, ... }, requests.ADMIN)
+        assert(ok, text)
+        return json.decode(text)
+    end
     local is_first, named = not memory.copy, named_by_commits(season)
     memory.copy, memory.writes = memory.copy or Copy.new(), (memory.writes or 0) + 1
     for _, id in ipairs(memory.copy:follow(read, PAGE)) do
         if not (named[id] or is_first) then return ("the feed lists order %s, which no commit has named"):format(id) end
     end
     if memory.copy.resets > 0 then return "the feed has told the copy to start again" end
-    if memory.writes % WRITES_PER_COMPARISON == 0 then return memory.copy:difference(read) end
-    return difference_in(step, memory.copy)
+    if memory.writes % WRITES_PER_COMPARISON == 0 or seems_wrong(step, memory.copy) then
+        return memory.copy:difference(read)
+    end
 end
 
 ---@type SeasonPart

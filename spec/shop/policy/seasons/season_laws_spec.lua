@@ -249,9 +249,10 @@ describe("a plugin in generated seasons", function()
     end)
 
     it("fails if its command never succeeds, unless it gives a reason", function()
-        local source = TIPS:format 'deny "not today"'
+        -- With an argument, the last rejection could be that of a typing mistake.
+        local source = TIPS:format 'deny "not today"':gsub('args = %b{},', "")
         local report, has_failed = report_of(source)
-        assert.matches("Never succeeded: tip %w+: DENIED not today", report)
+        assert.matches("Never succeeded: tip: DENIED not today", report)
         assert.is_true(has_failed)
         assert.is_false((select(2, report_of(source, 'return { season = { left_out = { tip = "it is closed" } } }'))))
     end)
