@@ -90,6 +90,7 @@ describe("a first node that has sold alone from an old image", function()
         c:lead(1)
         sell(1, "A3")
         assert.is_nil((doctor_row("restore", "put back")))
+        assert.matches("%.led%-alone%-%w+ has whatever this node has sold alone", (c:call(1, "doctor")))
 
         for i = 1, 3 do c:stop(i) end
         local aside = assert(c.nodes[1].process:output():match "sold alone is only in (%S+);")

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/whole_file.h"
 
@@ -32,6 +33,41 @@ struct span address_file_next(struct span *rest)
     const struct span address = span_make(rest->data + start, end - start);
     *rest = span_make(rest->data + end, rest->len - end);
     return address;
+}
+
+struct kept_search {
+    const char *dir;
+    struct span name; /* The last part of `dir`. */
+    env_names_cb cb;
+    void *arg;
+};
+
+static void report_kept(void *arg, const char *name)
+{
+    static const char suffix[] = "." LED_ALONE_FILE "-";
+    const struct kept_search *s = arg;
+    char path[PATH_MAX];
+    if (strncmp(name, s->name.data, s->name.len) == 0 &&
+        strncmp(name + s->name.len, suffix, sizeof suffix - 1) == 0) {
+        (void)snprintf(path, sizeof path, "%.*s%s", (int)(s->name.data - s->dir), s->dir, name);
+        s->cb(s->arg, path);
+    }
+}
+
+void led_alone_list_kept(struct env *env, const char *dir, env_names_cb cb, void *arg)
+{
+    size_t end = strlen(dir);
+    while (end > 1 && dir[end - 1] == '/') {
+        end--;
+    }
+    size_t start = end;
+    while (start > 0 && dir[start - 1] != '/') {
+        start--;
+    }
+    char folder[PATH_MAX];
+    struct kept_search search = { dir, span_make(dir + start, end - start), cb, arg };
+    (void)snprintf(folder, sizeof folder, "%.*s.", (int)start, dir);
+    (void)env->ops->list_dir(env, folder, report_kept, &search, NULL);
 }
 
 int led_alone_forget(struct env *env, const char *dir, struct error *e)

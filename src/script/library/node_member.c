@@ -1,8 +1,11 @@
 /* The membership functions of the `node` table. They change the members, and list the vitals (the
  * health report) that each member has sent. */
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/core/feature.h"
+#include "cluster/core/led_alone_files.h"
 #include "cluster/quorum.h"
 #include "policy/policy.h"
 #include "sandbox/lua_json.h"
@@ -285,6 +288,27 @@ static int node_meet(lua_State *L)
     return 1;
 }
 
+static void keep_first_path(void *arg, const char *path)
+{
+    char *first = arg;
+    if (first[0] == '\0' || strcmp(path, first) < 0) {
+        (void)snprintf(first, PATH_MAX, "%s", path);
+    }
+}
+
+/* Implements node.led_alone_data(), which returns the oldest path of led_alone_list_kept(), if any.
+ */
+static int node_led_alone_data(lua_State *L)
+{
+    const struct scripts *s = script_vm(L)->scripts;
+    char path[PATH_MAX] = "";
+    if (s->dir != NULL) {
+        led_alone_list_kept(s->env, s->dir, keep_first_path, path);
+    }
+    lua_pushstring(L, path[0] != '\0' ? path : NULL);
+    return 1;
+}
+
 /* Implements node.drain([on]): optionally turns draining on or off, and returns whether the node is
  * draining. */
 static int node_drain(lua_State *L)
@@ -312,6 +336,7 @@ void script_add_node_member(lua_State *L)
                                           { "members", node_members },
                                           { "quorum", node_quorum },
                                           { "meet", node_meet },
+                                          { "led_alone_data", node_led_alone_data },
                                           { "drain", node_drain },
                                           { "disk_problem", node_disk_problem },
                                           { "call_within", node_call_within },

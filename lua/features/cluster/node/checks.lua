@@ -13,7 +13,7 @@ return {
     order = 10,
     members.quorum, members.leader, members.reporter, members.reach, members.lag, members.writes, clock_checks.check,
     members.digest, members.binary, members.policy, members.tzdata, space.disk, space.memory, members.files,
-    members.scripts, members.plugin_hosts,
+    space.led_alone, members.scripts, members.plugin_hosts,
     sales_checks.check, lua_checks.check, profiles.profiles, profiles.secrets,
     start_checks.check, stability.links, stability.crashes, feature_level.check,
 }

@@ -45,6 +45,14 @@ function M.disk(view)
         ("keep %.1f GB free: when space runs out, the node rejects new bookings with NOSPACE"):format(wanted / GB))
 end
 
+--- After a rebuild, only that directory has what the node has sold alone.
+function M.led_alone(view)
+    local path = view.node.led_alone_data()
+    if not path then return nil end
+    return row("led-alone", "warn", ("%s has whatever this node has sold alone, which the cluster lacks"):format(path),
+        'see "A node has led alone" in docs/operate/recover.md, and then delete it', DAY_MS // 60000)
+end
+
 --- A node that catches up from a snapshot has two copies of the state, and one that runs `carry-over` has three.
 function M.memory(view)
     local address, memory = least(view.fresh, "memory_bytes")
