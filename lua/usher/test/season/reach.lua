@@ -10,7 +10,8 @@ local parts_of = require "usher.test.season.parts"
 ---@field occasions table<string, fun(step: SeasonStep): any>
 ---@field owners table<string, string> The owner of each of those commands, and of each occasion.
 ---@field succeeded table<string, true>
----@field rejections table<string, string> The latest rejection of each command.
+---@field rejections table<string, string> The latest rejection of each command, if possible of a sound request.
+---@field was_judged table<string, boolean> Whether that request was sound.
 ---@field left_out table<string, string>
 ---@field touching table<string, true> The features and plugins whose commands have changed an order.
 ---@field pairs table<string, true> Those that have changed the same order, as "A B".
@@ -22,9 +23,12 @@ Reach.__index = Reach
 function Reach.new(parts)
     local occasions, owners = parts_of.merged(parts, "occasions")
     return setmetatable({ occasions = occasions, owners = owners,
-        requests = 0, accepted = 0, writes = {}, succeeded = {}, rejections = {}, touching = {},
+        requests = 0, accepted = 0, writes = {}, succeeded = {}, rejections = {}, was_judged = {}, touching = {},
         pairs = {}, left_out = parts_of.merged(parts, "left_out") }, Reach)
 end
+
+--- The codes of a request with a wrong value or sender, which say little about why a command never succeeds.
+local MISTAKES = collections.set_of "BADARG NOTFOUND NOPERM NOAUTH"
 
 ---@param step SeasonStep
 function Reach:count(step)
@@ -35,7 +39,8 @@ function Reach:count(step)
     local name = step.command and step.command.name
     if name and step.ok and step.wrote ~= false then
         self.succeeded[name] = true
-    elseif name then
+    elseif name and not (MISTAKES[step.code] and self.was_judged[name]) then
+        self.was_judged[name] = not MISTAKES[step.code]
         self.rejections[name] = table.concat(step.words, " ") .. ": " .. (step.ok and "it changed nothing" or step.text)
     end
 end
