@@ -254,10 +254,7 @@ static int tx_tally(lua_State *L)
     struct span cursor =
         lua_isnoneornil(L, TALLY_AFTER) ? SPAN_EMPTY : vm_check_span(L, TALLY_AFTER, "after");
     uint64_t after = cursor.len > 0 ? store_order_serial(s, cursor) : 0;
-    if (cursor.len > 0 && after == 0) {
-        after = store_removed_order_serial(s, cursor);
-        after = after == 0 ? UINT64_MAX : after; /* Nothing follows an unknown order. */
-    }
+    after = cursor.len > 0 && after == 0 ? UINT64_MAX : after; /* Nothing follows a lost order. */
     /* An untyped order has fields among the keys, whose changes a tally does not notice. */
     uint64_t meaning =
         hash64_seed(name.data, name.len, store_untyped_orders(s) > 0 ? store_digest(s) : 0);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/records/records.h"
+#include "store/removals.h"
 
 bool changed_slots_reserve(struct store *s)
 {
@@ -37,7 +38,7 @@ const struct order *store_slot_order(const struct store *s, uint32_t slot, uint6
 uint64_t store_order_serial(const struct store *s, struct span id)
 {
     uint32_t slot = order_find(s, id);
-    return slot != 0 ? record_at(s, slot)->serial : 0;
+    return slot != 0 ? record_at(s, slot)->serial : store_removed_order_serial(s, id);
 }
 
 bool store_claim_changes(struct store *s)

@@ -15,7 +15,8 @@ uint32_t store_slot_end(const struct store *s);
 /* Returns the order in a slot, and sets *serial to its creation sequence number, which is at least
  * 1. For a free slot, it returns NULL and sets *serial to 0. */
 const struct order *store_slot_order(const struct store *s, uint32_t slot, uint64_t *serial);
-/* Returns the creation sequence number of the order with this ID, or 0 if it does not exist. */
+/* Returns the creation sequence number of the order with this ID, so that a list can continue after
+ * it. It may be in store/removals.h. Returns 0 for an unknown order. */
 uint64_t store_order_serial(const struct store *s, struct span id);
 
 /* Returns true on the first call for a store, and false afterwards. An index of orders, such as the
