@@ -7,13 +7,16 @@
 #include "store/records/records.h"
 #include "store/undo.h"
 
+/* Every other effect makes a version without a stamp. */
+static bool is_stamp(const struct order *o) { return o != NULL && o->stamp_distance != 0; }
+
 void store_tx_changed_orders(const struct store *s, changed_order_cb cb, void *arg)
 {
     ASSERT(s->tx_open);
     const struct undo_group *g = group_newest(s);
     for (size_t i = s->tx_start; i < g->len; i++) {
         const struct undo *u = &g->records[i];
-        if (u->kind == UNDO_ORDER || u->kind == UNDO_RENUMBER) {
+        if ((u->kind == UNDO_ORDER || u->kind == UNDO_RENUMBER) && !is_stamp(u->new.p)) {
             cb(arg, u->old.p, u->new.p);
         }
     }

@@ -7,7 +7,8 @@
 /* `before` is NULL for a new order, and `after` for a deleted one. Both stay valid until the log
  * entry is committed or undone. */
 typedef void (*changed_order_cb)(void *arg, const struct order *before, const struct order *after);
-/* Calls `cb` for each new version of an order in the open transaction, oldest first. */
+/* Calls `cb` for each new version of an order in the open transaction, oldest first. That of an
+ * EFFECT_STAMP does not count. */
 void store_tx_changed_orders(const struct store *s, changed_order_cb cb, void *arg);
 
 /* `o` is the order as the entry left it. If `gone` is true, the entry has deleted the order, and
