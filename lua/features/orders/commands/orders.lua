@@ -87,7 +87,7 @@ local function explain(tx, req)
         policy = { version = version, time = record and record.time, author = record and record.author,
             sha256 = record and record.sha256 },
         first_held_at = order.first_held_at, changed_at = order.changed_at,
-        changed_index = order.changed_index, changed_policy = version_at(tx, order.changed_at),
+        changed_index = order.index, changed_policy = version_at(tx, order.changed_at),
         current_policy = tx.policy.version, current_rules = rules_per_event,
     }
 end
