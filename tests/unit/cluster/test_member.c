@@ -235,6 +235,7 @@ static void test_away_while_others_were_replaced(void **state)
             assert_int_equal(change_member(world_leader(w), CHANGE_REPLACE, n->address, n->address),
                              0);
             n->outside = false;
+            sim_run(w->sim, 1000); /* The next change needs this node to be in contact. */
         }
         assert_int_equal(change_member(world_leader(w), CHANGE_TRANSFER, fresh[0]->address, ""), 0);
         if (seed % 2 == 0) {
