@@ -106,9 +106,9 @@ end
 ---@param request ComparisonRequest
 ---@return string
 function M.report(request)
+    local started_ms, started_cpu = native.now_ms(), os.clock()
     local options = { old = request.old, new = request.new, specs = request.specs, ran = request.ran,
         moves = request.moves, cluster = request.ask and sample_of(request.ask) }
-    local started_ms, started_cpu = native.now_ms(), os.clock()
     if not request.moves then
         function options.seconds()
             local passed = (native.now_ms() - started_ms) / 1000

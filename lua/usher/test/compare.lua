@@ -42,7 +42,7 @@ local M = {}
 ---@field is_cut? boolean Whether the time limit has ended the search.
 
 local MOVES, MOVES_PER_LINE, FIRST_MOVES, EXAMPLES_MAX = 150000, 2500, 300, 6
-local SECONDS = { search = 7.5, causes = 8.5, examples = 9.2 } -- When each part must have ended.
+local SECONDS = { venues = 4, search = 7.5, causes = 8.5, examples = 9.2 } -- When each part must have ended.
 local OVER = "the comparison's time or moves are used up"
 local UNSEEN = "routes, scripts and what jobs do when they run"
 
@@ -93,7 +93,7 @@ local function comparison_of(options, hunks, terms, result)
     return shared
 end
 
---- Calls `make`, and interrupts it when the time is up. The explorer takes no notice of time while it builds a venue.
+--- Calls `make`, and interrupts it when the time is up. Building a venue takes no notice of time itself.
 local function interruptibly(shared, options, make)
     if not options.seconds then return make() end
     debug.sethook(shared.check_time, "", 1000)
@@ -107,22 +107,29 @@ local function open_venues(shared, options, makers, searches, result)
         local venue = interruptibly(shared, options, make)
         if not venue then return end
         for name, known in pairs(shared.known) do collections.append(known, venue[name]) end
-        local search = Search.new(shared, venue, options.old, options.new)
+        local search = interruptibly(shared, options, function()
+            return Search.new(shared, venue, options.old, options.new)
+        end)
         searches[#searches + 1] = search
         if not collections.contains(result.origins, venue.origin) then table.insert(result.origins, venue.origin) end
         search:begin()
         local enough = shared.steps + FIRST_MOVES
         repeat search:wander() until shared.steps >= enough
     end
+    local function leave_out(text)
+        if not collections.contains(result.left_out, text) then table.insert(result.left_out, text) end
+    end
     local is_over = false
     for _, maker in ipairs(makers) do
-        local count, problem = #searches, OVER
-        if not is_over then problem = select(2, pcall(open, maker[2])) end
-        is_over = tostring(problem):find(OVER, 1, true) ~= nil
-        local text = problem and (is_over and maker[1]
-            or ("%s (%s)"):format(maker[1], tostring(problem):match "[^\n]*"))
-        if text and (#searches == count or not is_over) and not collections.contains(result.left_out, text) then
-            table.insert(result.left_out, text)
+        local count = #searches
+        if is_over or searches[2] and is_past(options, SECONDS.venues) then
+            leave_out(maker[1])
+        else
+            local ok, problem = pcall(open, maker[2])
+            is_over = not ok and tostring(problem):find(OVER, 1, true) ~= nil
+            if is_over and #searches == count then leave_out(maker[1]) end
+            local reason = not ok and not is_over and tostring(problem):match "[^\n]*"
+            if reason then leave_out(("%s (%s)"):format(maker[1], reason)) end
         end
     end
     if is_over then error(OVER, 0) end

@@ -413,6 +413,8 @@ void line_trace_print(struct line_trace *t, struct span text)
     buf_put(&t->printed, text.data, t->stop == 0 ? text.len : 0);
 }
 
+void line_trace_mute_specs(bool is_muted) { diagnostics_mute_specs(is_muted); }
+
 /* ---- Coverage ---- */
 
 static void note_line(lua_State *L, lua_Debug *event, void *lines)

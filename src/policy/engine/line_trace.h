@@ -41,6 +41,8 @@ void line_trace_add_script(struct line_trace *t, struct sandbox *sb);
 bool line_trace_is_complete(const struct line_trace *t);
 /* Records text that a script has printed. */
 void line_trace_print(struct line_trace *t, struct span text);
+/* diagnostics_mute_specs(), for the fixture of the tests. */
+void line_trace_mute_specs(bool is_muted);
 /* Returns the trace as a JSON object (see `Trace` in lua/console/debugger/session.lua), or an empty
  * span if memory ran out. Call it once. The text is valid until line_trace_free(). */
 struct span line_trace_json(struct line_trace *t);

@@ -19,7 +19,6 @@
 #include "policy/trial/past_lib.h"
 #include "policy/trial/state_copy.h"
 #include "policy/tx/tx_plan.h"
-#include "policy/vm/diagnostics.h"
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_fields.h"
 #include "sandbox/lua_json.h"
@@ -610,7 +609,7 @@ static int core_source(lua_State *L)
 
 static int core_mute(lua_State *L)
 {
-    diagnostics_mute_specs(lua_toboolean(L, 1));
+    line_trace_mute_specs(lua_toboolean(L, 1));
     return 0;
 }
 

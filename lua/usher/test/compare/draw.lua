@@ -30,7 +30,7 @@ Draw.__index = Draw
 
 local MINUTE_MS, HOUR_MS, DAY_MS = 60000, 3600000, 86400000
 local WEIGHTS = { book = 60, hold = 16, cancel = 16, move = 12, confirm = 10, best = 6, release = 4, give = 4 }
-local OWN_WEIGHT, CLIENT_WEIGHT, NONSENSE_MAX = 10, 3, 25
+local OWN_WEIGHT, CLIENT_WEIGHT, NONSENSE_MAX, ORDER_SEATS = 10, 3, 25, 12
 local HOURS = { 10, 15, 21 }
 local CLIENT = { name = "test", access = "client" }
 local JUDGEMENTS = collections.set_of "DENIED LIMIT INTERNAL"
@@ -207,6 +207,7 @@ local function order_part(self, context)
     if not ids[1] then return nil end
     local number = not context.order and self.random:chance(60) and #ids or self.random:int(1, #ids)
     local order = self.twin:read("usher:order", ids[number])
+    if #order.seats > ORDER_SEATS and self.random:chance(90) then return nil end -- Changing it takes long.
     local event = self.random:chance(75) and order.seats[1] and self:event_named(order.seats[1].event) or self:event()
     return { words = { "$" .. number }, context = { order = order, event = event } }
 end

@@ -244,7 +244,7 @@ local function in_small_house(example, options, is_late)
         return is_alike and found or nil
     end
     for _, neighbours in ipairs { 0, 1, 1000 } do
-        if is_late() then break end
+        if is_late() or neighbours > 0 and (options.new.plugins or {})[1] then break end -- Plugins install slowly.
         local is_valid, found = pcall(try, neighbours)
         if is_valid and found then return found end
     end

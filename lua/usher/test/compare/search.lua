@@ -55,7 +55,7 @@ local Search = {}
 Search.__index = Search
 
 local DEPTH_MAX, BURST, PRICES_PER_SHAPE, WITNESSES_PER_SORT, CHECKS_PER_SORT = 16, 30, 3, 8, 40
-local BISECTIONS_MAX, BOUNDS_MAX, REPEATS, REPEATS_MAX, QUEUE_MAX = 10, 40, 7, 32, 400
+local BISECTIONS_MAX, BOUNDS_MAX, REPEATS, REPEATS_MAX, QUEUE_MAX, CROWD_WORDS = 10, 40, 7, 32, 400, 18
 
 ---@param shared Comparison
 ---@param venue ComparedVenue
@@ -122,6 +122,10 @@ end
 
 local function keep(self, before, step, is_near, new_shape)
     local steps = with(Twin.path(before), step)
+    local length = 0
+    for _, earlier in ipairs(steps) do length = math.max(length, #(earlier.words or {})) end
+    local changes_crowd = length > CROWD_WORDS and step.words and (step.words[2] or ""):find "^%$"
+    if changes_crowd and self.shared.random:chance(90) then return end -- Such a step can cost as much as a hundred.
     table.insert(self.kept, steps)
     if is_near then table.insert(self.near, steps) end
     if not new_shape or #self.queue >= QUEUE_MAX and not is_near then return end
@@ -130,7 +134,7 @@ local function keep(self, before, step, is_near, new_shape)
     self.seen[verb], queued[new_shape] = (self.seen[verb] or 0) + 1, (queued[new_shape] or 0) + 1
     -- Short sequences near a change come first, and neither one command nor one shape gets all turns.
     local rank = #steps + self.seen[verb] / 2 + 2 * queued[new_shape] + (is_near and 0 or 8)
-        + (Draw.is_usual(verb) and 0 or 3)
+        + (Draw.is_usual(verb) and 0 or 3) + length / 8
     table.insert(self.queue, { steps = steps, rank = rank })
 end
 

@@ -6,6 +6,7 @@ local collections = require "base.collections"
 local core = require "usher.test.core"
 local facts = require "usher.test.compare.facts"
 local houses = require "usher.test.house"
+local plugins = require "usher.test.plugins"
 
 local json = core.json
 
@@ -55,13 +56,16 @@ local TRIALS_FIRST, TRIALS_MAX, SIGMAS_TO_GO_ON, SIGMAS = 20, 400, 2, 6
 
 local function side_of(venue, version)
     local options = collections.copy(venue)
-    options.policy, options.plugins = version.files, version.plugins or venue.plugins
+    options.policy, options.plugins = version.files, nil
     local house = houses.new(options)
     if not version.vm then -- Houses with one policy share a VM, which would load each side's plugins in turn.
         version.vm = core.vm()
         assert(version.vm:load(house.bundle, house.policy_version))
     end
     house.vm = version.vm
+    for _, plugin in ipairs(version.plugins or venue.plugins or {}) do -- Their routes and jobs need not start.
+        plugins.store(house, plugin[1], plugin[2])
+    end
     house.store:mark()
     return { house = house, store = house.store, vm = house.vm, now = house.now }
 end

@@ -47,7 +47,7 @@ local function shipped_plugins(listed)
     for _, plugin in ipairs(type(listed) == "table" and listed or {}) do
         local name = type(plugin) == "table" and plugin[1] or plugin
         if type(name) == "string" and core.source(("plugins/%s/plugin"):format(name)) then
-            plugins[#plugins + 1] = plugin
+            plugins[#plugins + 1] = type(plugin) == "table" and plugin or { plugin }
         end
     end
     return plugins[1] and plugins
@@ -78,35 +78,25 @@ end
 
 --- Returns the set-up that the shipped plugins bring for the explorer.
 local function plugins_setup(plugins)
-    local lines, is_from_plugin = {}, {}
+    local lines = {}
     for _, plugin in ipairs(plugins or {}) do
         local source = plugin.name and core.source(("plugins/%s/explore"):format(plugin.name))
-        for _, line in ipairs(source and assert(load(source))().setup or {}) do
-            lines[#lines + 1], is_from_plugin[line] = line, true
-        end
+        collections.append(lines, source and assert(load(source))().setup or {})
     end
-    return lines, is_from_plugin
+    return lines
 end
 
+--- The explorer builds the venue without the cluster's plugins, which it would install in each of its trial houses.
 ---@param version Version
 ---@return ComparedVenue
 local function explored(version, given, sources)
     local options = collections.copy(given)
-    local plugins = not version.plugins and shipped_plugins(given.plugins) or nil
-    local lines, is_from_plugin = plugins_setup(version.plugins)
-    options.policy, options.plugins = version.files, version.plugins or plugins
-    options.setup, options.is_from_plugin = join(given.setup or {}, lines), is_from_plugin
-    local ok, venue = pcall(explorer_venue.new, options, sources)
-    if not ok and lines[1] then -- The policy may reject what a plugin sets up.
-        options.setup = given.setup
-        ok, venue = pcall(explorer_venue.new, options, sources)
-    end
-    if not ok then error(venue, 0) end
-    local house = house_of(venue.house)
-    house.plugins = plugins
+    options.policy, options.plugins = version.files, shipped_plugins(given.plugins)
+    local venue = explorer_venue.new(options, sources)
+    local house, setup = house_of(venue.house), join(venue.setup, plugins_setup(version.plugins))
+    house.plugins = options.plugins
     return { origin = given.price_list and "the cluster's price lists" or "the explorer", house = house, scripts = {},
-        setup = venue.setup[1] and script_of(venue.setup), types = venue.types,
-        codes = join(venue.codes, venue.setup_codes),
+        setup = setup[1] and script_of(setup), types = venue.types, codes = join(venue.codes, venue.setup_codes),
         customers = join({ venue.names.ann }, { venue.names.bob }) }
 end
 
