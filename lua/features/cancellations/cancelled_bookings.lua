@@ -60,8 +60,10 @@ function M.watch(tx, order, began_after)
     end
 end
 
-local function refuse(reason, message, hint)
-    deny { code = "CONFLICT", reason = reason, message = message, hint = hint or "sell the seats again as a new order" }
+---@param why { reason: string, message: string, hint?: string }
+local function refuse(why)
+    deny { code = "CONFLICT", reason = why.reason, message = why.message,
+        hint = why.hint or "sell the seats again as a new order" }
 end
 
 --- Rejects the request unless the order's money is still as the cancellation has left it.
@@ -72,18 +74,19 @@ local function check_money(tx, order, part)
         local method = payment_methods.of(entry.method)
         local is_paid_out = entry.kind == "refund" and method.moves_money and not method.is_external
         if is_paid_out and entry.entry > (part.after or 0) then
-            refuse("refund_made", "the refund has already been paid")
+            refuse { reason = "refund_made", message = "the refund has already been paid" }
         end
         newest = entry
     end
     if newest and (newest.entry ~= part.last or newest.recorded_at ~= part.at) then
-        refuse("changed_since", "the order's bill or payments have changed since the cancellation")
+        refuse { reason = "changed_since",
+            message = "the order's bill or payments have changed since the cancellation" }
     end
     if deposits.sum(tx, order) ~= part.deposits then
-        refuse("changed_since", "tickets of the order are or were on offer for resale")
+        refuse { reason = "changed_since", message = "tickets of the order are or were on offer for resale" }
     end
     if order.refund_owed > 0 and kept_money.is_refund_under_way(tx, order) then
-        refuse("refund_made", "the refund is already on its way to the payment provider")
+        refuse { reason = "refund_made", message = "the refund is already on its way to the payment provider" }
     end
 end
 
@@ -99,10 +102,11 @@ local function check_events(tx, order, part)
     end
     for _, event in ipairs(events) do exist = exist and event and not event.attributes.cancelled end
     if not exist or tx:order_field(order, "removed_places") then
-        refuse("event_gone", "an event of the order has been called off or removed", "restore the event first")
+        refuse { reason = "event_gone", message = "an event of the order has been called off or removed",
+            hint = "restore the event first" }
     end
     if ticket_count(order) ~= part.tickets then
-        refuse("changed_since", "the event has a new chart, which lacks seats of the order")
+        refuse { reason = "changed_since", message = "the event has a new chart, which lacks seats of the order" }
     end
 end
 
@@ -155,16 +159,18 @@ end
 function M.take_back(tx, order)
     capabilities.need(tx, "uncancel", "uncancel")
     if order.status == "booked" then
-        refuse("already_booked", "the order is booked, and the cancellation of single tickets cannot be taken back",
-            "use add-seats to sell them again")
+        refuse { reason = "already_booked", message = "the order is already booked",
+            hint = "if some of its tickets were cancelled, sell them again with add-seats" }
     end
     local part = order.status == "cancelled" and (tx:order_field(order, FIELD) or {}).part
     if not part then
-        refuse("not_undoable", "only the cancellation of a whole booking can be taken back, and not one by the venue",
-            "use uncancel-event for an event that was called off; otherwise sell the seats again as a new order")
+        refuse { reason = "not_undoable",
+            message = "only the cancellation of a whole booking can be taken back, and not one by the venue",
+            hint = "use uncancel-event for an event that was called off, or sell the seats again as a new order" }
     end
     if part.changed_party then
-        refuse("changed_since", "the cancellation has changed the prices of other parts of a split booking")
+        refuse { reason = "changed_since",
+            message = "the cancellation has changed the prices of other parts of a split booking" }
     end
     check_events(tx, order, part)
     check_money(tx, order, part)

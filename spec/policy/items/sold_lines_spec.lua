@@ -11,11 +11,11 @@ local function new_house(charges, hooks)
         :format(charges or "{ text = 'VAT', percent = 25, included = true }", hooks or "") }
 end
 
-it("a move prices only the moved ticket again", function()
+it("a move to another date prices only the moved ticket again", function()
     local house = new_house()
     house:play "o = book 1 ann A1 A2"
     house:grants "set price 5000"
-    house:grants("move $o A1 A3", { price = 9000 })
+    house:grants("move $o A1 2:A3", { price = 9000 })
 end)
 
 it("calling off one date leaves the group discount of the others", function()
@@ -42,7 +42,8 @@ end)
 it("a move keeps the adjustment of tickets that were free", function()
     local house = new_house(nil, "take = function(tx, order) tx:amend(order, { price = 500 }) end")
     house:play "set price 0\no = book 1 ann A1 A2\nset price 4000"
-    house:grants("move $o A1 A3", { price = 4500 })
+    house:grants("move $o A1 A3", { price = 500 })
+    house:grants("move $o A3 2:A3", { price = 4500 })
 end)
 
 it("a fee and a discount that cancel each other out on a free ticket stay on the bill", function()
@@ -66,7 +67,7 @@ it("calling off a date leaves a waived refund alone, even if the order has a bal
     local house = new_house()
     house:play "o = book 1 ann A1 A2 2:A1 --method card\ncancel $o 1:A2\nwaive-refund $o 4000 --reason gift"
     house:grants "set price 20000"
-    house:grants("move $o 1:A1 1:A3", { balance = 16000 })
+    house:grants("move $o 1:A1 3:A3", { balance = 16000 })
     house:grants "cancel-orders 2"
     house:grants("order $o", { price = 20000, paid = 12000, balance = 12000 })
 end)
