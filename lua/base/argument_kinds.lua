@@ -21,11 +21,14 @@ local M = {}
 ---@field shape? string What an HTTP request may give for it, in the notation of node/api/schema.lua.
 ---@field examples? string[] Valid words that need no state. Tab does not offer them.
 ---@field values? ArgumentValues Lists the values that exist now.
+---@field currency? fun(call: ArgumentCall, word: string): any Returns the currency of the amounts in a request about
+--- this value.
+---@field amount_after? string The character in a value that an amount in minor units may follow.
 
 local kinds
 
 --- Returns all kinds by name. `sources` has the `values` of every feature.
----@return table<string, { help: string?, narrows: string?, shape: string?, examples: string[], sources: function[] }>
+---@return table<string, ArgumentKind|{ examples: string[], sources: function[] }>
 function M.all()
     if kinds then return kinds end
     local all = {}
@@ -34,7 +37,10 @@ function M.all()
             local kind = all[name] or { examples = {}, sources = {} }
             assert(not (kind.help and part.help), "two features declare the kind " .. name)
             all[name], kind.sources[#kind.sources + 1] = kind, part.values
-            if part.help then kind.help, kind.narrows, kind.shape = part.help, part.narrows, part.shape end
+            if part.help then
+                kind.help, kind.narrows, kind.shape = part.help, part.narrows, part.shape
+                kind.currency, kind.amount_after = part.currency, part.amount_after
+            end
             for _, example in ipairs(part.examples or {}) do table.insert(kind.examples, example) end
         end
     end
@@ -54,6 +60,21 @@ function M.of(argument) return declared(argument).narrows or argument.means or a
 ---@param argument table
 ---@return string?
 function M.shape(argument) return declared(argument).shape end
+
+---@param argument table
+---@return string?
+function M.amount_after(argument) return declared(argument).amount_after end
+
+--- Returns the currency of what an argument's value names, such as an order, if that has one.
+---@param argument table
+---@param call ArgumentCall
+---@param word string
+---@return string?
+function M.currency(argument, call, word)
+    local find = (M.all()[M.of(argument)] or UNKNOWN).currency
+    local currency = find and find(call, word)
+    return type(currency) == "string" and currency ~= "" and currency or nil
+end
 
 ---@param argument table
 ---@return string[]

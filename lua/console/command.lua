@@ -11,6 +11,7 @@ local remaining_steps = require "console.connection.remaining_steps"
 local request_words = require "base.request_words"
 local sure_definitions = require "console.connection.sure_definitions"
 local time_notes = require "console.output.time_notes"
+local typed_amounts = require "console.typed_amounts"
 
 local M = {}
 
@@ -130,11 +131,30 @@ local function choose_columns(printer, connection, words)
     return program.join({ words[1], printer:expect(definition, words) }, program.from(words, 2))
 end
 
+--- Converts the decimal amounts among the words that were typed, and not read from a file.
+local function convert_amounts(connection, words, typed)
+    local definition = typed_amounts.may_have(table.concat(typed, " "))
+        and require "console.connection.definition_of"(connection, words[1])
+    if not definition then return end
+    local function is_literal(position) return words[position] == typed[position] end
+    for position, word in pairs(typed_amounts.convert(definition, words, connection, is_literal)) do
+        words[position] = word
+    end
+end
+
+local function amounts_note(connection, words)
+    local may_have_amount = native.is_terminal(io.stderr) and table.concat(words, " "):find "%d"
+    local definition = may_have_amount and require "console.connection.definition_of"(connection, words[1])
+    return definition and typed_amounts.note(definition, words, connection) or nil
+end
+
+--- Returns the response, and a note that follows it.
 local function response_to(o, printer, typed)
     local words = {}
     for i, word in ipairs(typed) do words[i] = require "console.argument"(typed[1], word) end
     local connection <close> = cluster.connect_for(o, words)
     option_values.check(o, connection, typed[1])
+    convert_amounts(connection, words, typed)
     words = choose_columns(printer, connection, words)
     if program.can_ask(io.stdout) then
         local options = require("console.dialogue").run(printer, connection, words, ask)
@@ -144,7 +164,9 @@ local function response_to(o, printer, typed)
     check_raise(connection, words)
     local file = program.has_option(words, "--csv") and require "console.output.csv_parts"(printer, connection, words)
     if file then return file end
-    if not backup.is_local(words) then return run_on_node(printer, connection, words) end
+    if not backup.is_local(words) then
+        return run_on_node(printer, connection, words), amounts_note(connection, words)
+    end
     local _ <close> = native.catch_interrupts()
     local json, note = backup.run(connection, words, o)
     program.note(note)
@@ -182,9 +204,10 @@ function M.send(o, words)
     cluster.resolve(o)
     local printer = printers.new(o.format)
     if #words == 2 and program.is_help(words[2]) then words = { "help", words[1] } end
-    local json, problem = program.try(response_to, o, printer, words)
+    local json, note_or_problem = program.try(response_to, o, printer, words)
     if json == true then return program.DONE end -- The response has been written.
     if not json then
+        local problem = note_or_problem
         local may_know = problem.code == "UNREACHABLE" or problem.code == "NOTFOUND"
         if words[1] ~= "help" or #words > 2 or not may_know then error(problem) end
         if problem.code == "NOTFOUND" then print_more_help(o, words[2], problem) else print_offline_help(words[2]) end
@@ -197,6 +220,7 @@ function M.send(o, words)
         and require("console.help.topics").preface(words[2])
     if preface then printer:page(preface) end
     printer:print(json)
+    if note_or_problem then program.note(note_or_problem) end
     return reports_problem(words[1], json) and program.FAILED or program.DONE
 end
 

@@ -7,7 +7,8 @@ local M = {}
 
 ---@class FormArgument A positional argument or an option, written as in `command{}`.
 ---@field [1] string The name. An option with one letter has one dash.
---- "bool", "string", "file" (a path on this machine), "int", "number" (an integer in any notation of Lua), or choices.
+--- "bool", "string", "file" (a path on this machine), "int", "number" (an integer in any notation of Lua), "money" (in
+--- minor units), or choices.
 ---@field [2] string|string[]
 ---@field help? string A phrase in Markdown. Without it, the argument is accepted but shown nowhere.
 ---@field meta? string What stands for the value in the usage.

@@ -5,13 +5,15 @@ local request_words = require "base.request_words"
 
 local M = {}
 
+local NUMBERS = { int = true, number = true, money = true }
+
 --- Returns the value of a word, or nil if it is invalid. The second result says what is valid.
 local function value_of(argument, text)
     if argument.choices then
         return require("base.collections").set_of(argument.choices)[text] and text,
             (table.concat(argument.choices, ", "):gsub(", (%S+)$", " or %1"))
     end
-    if argument.type ~= "int" and argument.type ~= "number" then
+    if not NUMBERS[argument.type] then
         return #text >= (argument.min or 0) and text, "a value"
     end
     local number = program.integer((text:gsub("%.0+$", ""))) -- A node takes 5.0 for an integer too.
@@ -22,6 +24,7 @@ local function value_of(argument, text)
 end
 
 local function checked(o, item, label)
+    if item.argument.type == "money" then require("console.typed_amounts").word(label, item.text) end
     local value, expected = value_of(item.argument, item.text)
     if value and not item.is_bare then return value end
     return program.usage_error(o, ("%s needs %s%s"):format(label, item.argument.expects or expected,

@@ -43,6 +43,7 @@ end
 --- What is known about the statement that the console is running.
 ---@class RunningStatement
 ---@field text string As it was typed.
+---@field saved? string That text with its amounts in minor units, as a script needs them.
 ---@field undefined string[] The undefined names that it has read, and that the user has not been asked about.
 ---@field widened? string Describes a selector that was nil, unless the user has been asked about it.
 ---@field rejections? string[] The warnings about its rejected writes.

@@ -12,6 +12,7 @@ local cluster = require "console.connection.cluster"
 local doubts = require "console.prompt.doubts"
 local home_folder = require "console.prompt.home_folder"
 local host = require "base.host"
+local line_amounts = require "console.prompt.line_amounts"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
@@ -85,9 +86,13 @@ local function load_commands(session, is_patient)
     return true
 end
 
---- Like `load_commands`, but earlier definitions suffice.
+--- Like `load_commands`, but earlier definitions suffice unless `needs_current` is set.
+---@param needs_current? boolean
 ---@return boolean
-function Session:knows_commands() return self.commands_of == self.connection or load_commands(self, true) end
+function Session:knows_commands(needs_current)
+    if self.commands_of == self.connection and not needs_current then return true end
+    return load_commands(self, true)
+end
 
 --- Tells whether the lines come from a pipe or -c, and have declared that what needs a person's answer is refused.
 ---@return boolean
@@ -272,6 +277,7 @@ local function run_on_node(session, statement, hooks)
     if status ~= INCOMPLETE then lost_session.note(session, statement) end
     if running.refusal then return program.FAILED, running.refusal end
     if status == INCOMPLETE and not problem then return nil end
+    if status == program.DONE then line_amounts.say(session, statement) end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
     running.stops_pipe = not session.typed
@@ -444,7 +450,8 @@ local function run_line(session, line)
     if line:find(" --help", 1, true) then load_commands(session) end -- A user's command may have this option.
     local succeeded = own_lines.run(session, without_set_timing(session, line))
     if succeeded ~= nil then return succeeded end
-    local expanded = session:expanded(line_help.as_help(line) or line)
+    local expanded, convert_typed = line_amounts.convert(session, session:expanded(line_help.as_help(line) or line))
+    if convert_typed then session.running.saved = convert_typed(session.running.text) end
     if session:refuses_questions() then expanded = questions.refuse(session, expanded) end
     if line:find(" $", 1, true) then check_values(session, expanded) end
     return run_statement(session, expanded)
@@ -505,7 +512,7 @@ function Session:feed(line)
     if self.statement == "" then
         end_redirection(self, succeeded)
         doubts.finish(self, succeeded)
-        if succeeded and not was_scratch then own_lines.remember(self, statement) end
+        if succeeded and not was_scratch then own_lines.remember(self, self.running.saved or statement) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
             program.note(("time: %.1f ms"):format(native.now_ms() - start_ms - self.printer.paged_ms))

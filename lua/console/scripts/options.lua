@@ -46,7 +46,7 @@ M.FORM = {
         { "review", "bool", help = "show a preview and ask, even with a limit. The run then does at most that" },
         { "yes", "bool", help = "let the script write without a [question](../program/scripts.md#when-run-asks)" },
         { "max-writes", "int", min = 0, help = "stop before the run makes more writes than this" },
-        { "max-money", "int", min = 0, expects = "an amount in minor units, such as 5000 for 50.00", meta = "AMOUNT",
+        { "max-money", "money", min = 0, expects = "an amount in minor units, such as 5000 for 50.00", meta = "AMOUNT",
             help = "stop before the run moves more money than this, in minor units" },
         { "resume", "int", min = 0, expects = "the ID of a run, which `usher runs` lists", meta = "RUN",
             help = "finish an [interrupted run](../program/scripts.md#finish-an-interrupted-run)" },

@@ -37,9 +37,14 @@ local function categories(call, given)
     return values
 end
 
+--- The word may be a list such as "1,2". The events of one request share their currency.
+local function currency(call, word)
+    return (call("usher:event", "--linearizable", "--", word:match "^[^,]*") or {}).currency
+end
+
 ---@type table<string, ArgumentKind>
 return {
-    event = { help = "an event's ID", values = events },
+    event = { help = "an event's ID", values = events, currency = currency },
     attribute_value = { help = "an attribute and its value, as NAME=VALUE", examples = { "title=Arrival" } },
     attributes = { help = "an event's attributes", shape = "table<string, any>", examples = { '{"title":"Arrival"}' } },
     category = { help = "a category of seats", values = categories },

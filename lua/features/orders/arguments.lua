@@ -43,9 +43,15 @@ local function own_seats(call, given)
     return kinds.from_rows(order.seats, "seat", function() return order.status end)
 end
 
+--- The ledger also knows an order that has been deleted, which can still be refunded.
+local function currency(call, id)
+    local order = call("usher:order", "--", id) or (call("usher:ledger", "--", id) or {})[1]
+    return order and order.currency
+end
+
 ---@type table<string, ArgumentKind>
 return {
-    order = { help = "an order's ID", values = orders() },
+    order = { help = "an order's ID", values = orders(), currency = currency },
     held_order = { help = "a hold's ID", narrows = "order", values = holds },
     live_order = { help = "the ID of a held or booked order", narrows = "order",
         values = orders { held = true, booked = true } },
