@@ -28,6 +28,8 @@ describe("best", function()
         { "joins the ends of a round table", "1-1 1-6", 2, "1-1 1-6" },
         { "prefers consecutive seats at a worse table", "1-1 1-6 2-2 2-3", 2, "2-2 2-3" },
         { "leaves the fewest strangers between a party", "1-1 1-3 1-6", 2, "1-1 1-6" },
+        { "prefers seats that touch at a worse table", "1-2 1-5 2-1 2-4", 2, "2-1 2-4" },
+        { "splits a party over tables", "1-1 1-3 1-5 2-1 2-4 L-1", "5 --split", "1-1 1-3 1-5 2-1 2-4" },
         { "uses both sides of a long table", "1-1 L-1 L-2 R-2", 3, "L-1 L-2 R-2" },
         { "prefers one table to a split", "1-1 1-2 2-1 2-2 L-1 L-2 R-1 R-2", "4 --split", "L-1 L-2 R-1 R-2" },
         { "prefers to leave no single seat", "1-1 1-2 1-4 1-5 L-1 R-1 R-2", 3, "L-1 R-1 R-2" },
@@ -46,6 +48,10 @@ describe("best", function()
 
     it("does not join two tables", function()
         house_with "1-6 2-1":refuses("best 1 ann 2", { code = "TAKEN" })
+    end)
+
+    it("seats nobody alone at a table", function()
+        house_with "1-1 1-3 1-5 2-1 L-1":refuses("best 1 ann 4 --split", { code = "TAKEN" })
     end)
 
     it("leaves no single seat if the policy forbids that", function()

@@ -1,14 +1,16 @@
 /* Implements tx:best, which finds the best free seats for a party.
  *
  * Rows are tried from front to back (chart order), and blocks within a row from the middle
- * outwards. There are five tiers, and each is searched in the whole chart before the next:
+ * outwards. There are six tiers, and each is searched in the whole chart before the next:
  *
  * 1. One block of adjacent seats that leaves no single free seat next to it.
  * 2. One block that leaves a single free seat. If there are rules, blocks that leave that seat at
  *    an aisle or row end come first, because a rule may forbid single seats anywhere else.
- * 3. Any seats at one table, first those that leave no single free seat.
+ * 3. Any seats at one table, first those with no other guest between them, and among these first
+ *    those that leave no single free seat.
  * 4. With `split`: groups of at least two people in several rows of one section.
  * 5. With `split`: such groups in several sections.
+ * 6. With `split`: such groups in any seats of several tables.
  *
  * `orphans = false` skips tier 2, and `orphans = true` merges tiers 1 and 2. This matches seats.io
  * (see the reference implementation in tests/unit/policy/test_policy_best.c). Wheelchair and

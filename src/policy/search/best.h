@@ -104,5 +104,13 @@ void best_count_rejected_seat(const struct search *s);
 bool best_search(struct search *s, int orphans);
 /* The stage of best_search() that tries seats at one table which are not adjacent. [-0, +0] */
 bool best_search_tables(struct search *s, int orphans);
+/* The stage of best_search() that gives each group of a split party any seats at one table.
+ * [-0, +0] */
+bool best_split_over_tables(struct search *s, int orphans);
+/* Returns how many people of a party to seat in a run of `run_len` adjacent free seats. `unseated`
+ * is the number of people who still need a seat. Nobody may end up sitting alone, so the result is
+ * never 1 and never leaves exactly one person unseated. It is 0 if no size is suitable. If
+ * `avoid_single` is true, the run must not be left with exactly one free seat. */
+uint32_t best_group_size(uint32_t run_len, uint32_t unseated, bool avoid_single);
 
 #endif

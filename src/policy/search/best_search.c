@@ -204,11 +204,7 @@ static uint32_t part_start(const struct chart_row *row, uint32_t at, uint32_t en
     return best_row_key(row, at, n) <= best_row_key(row, end - n, n) ? at : end - n;
 }
 
-/* Returns how many people of a party to seat in a run of `run_len` adjacent free seats. `unseated`
- * is the number of people who still need a seat. Nobody may end up sitting alone, so the result is
- * never 1 and never leaves exactly one person unseated. It is 0 if no size is suitable. If
- * `avoid_single` is true, the run must not be left with exactly one free seat. */
-static uint32_t part_size(uint32_t run_len, uint32_t unseated, bool avoid_single)
+uint32_t best_group_size(uint32_t run_len, uint32_t unseated, bool avoid_single)
 {
     uint32_t n = run_len < unseated ? run_len : unseated;
     while (n >= 2 && (unseated - n == 1 || (avoid_single && run_len - n == 1))) {
@@ -227,7 +223,7 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
     uint32_t at = row->first, end;
     /* Visit each run [at, end) of at least two adjacent seats, because nobody may sit alone. */
     while (seated < s->count && next_run(s, row, 2, &at, &end)) {
-        uint32_t group_size = part_size(end - at, s->count - seated, avoid_single);
+        uint32_t group_size = best_group_size(end - at, s->count - seated, avoid_single);
         uint32_t first = group_size > 0 ? part_start(row, at, end, group_size) : at;
         for (uint32_t i = 0; i < group_size; i++) {
             s->block[seated++] = first + i;
@@ -304,5 +300,6 @@ bool best_search(struct search *s, int orphans)
         done = best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
                (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
     }
-    return done || best_search_tables(s, orphans) || (s->split && try_all_parts(s, orphans));
+    done = done || best_search_tables(s, orphans);
+    return done || (s->split && (try_all_parts(s, orphans) || best_split_over_tables(s, orphans)));
 }

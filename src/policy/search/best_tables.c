@@ -1,5 +1,5 @@
-/* The tier of tx:best in which a party gets any free seats at one table. best.c explains the search
- * order. */
+/* The tiers of tx:best in which a party, or each of its groups, gets any free seats at one table.
+ * best.c explains the search order. */
 #include <string.h>
 
 #include "policy/search/best.h"
@@ -50,9 +50,9 @@ static struct tables push_tables(const struct search *s)
     return t;
 }
 
-/* Lists a table's usable seats in t->usable, and returns whether they suffice for the party. The
+/* Lists a table's usable seats in t->usable, and returns whether there are at least `needed`. The
  * rules see only the seats of a table that has enough of them. */
-static bool list_usable(struct search *s, struct tables *t, uint32_t table)
+static bool list_usable(struct search *s, struct tables *t, uint32_t table, uint32_t needed)
 {
     const uint32_t first = t->first[table], end = t->first[table + 1];
     uint32_t free_seats = 0;
@@ -60,14 +60,14 @@ static bool list_usable(struct search *s, struct tables *t, uint32_t table)
         free_seats += best_is_usable(s, t->seat[at]);
     }
     t->usable_count = 0;
-    for (uint32_t at = first; free_seats >= s->count && at < end; at++) {
+    for (uint32_t at = first; free_seats >= needed && at < end; at++) {
         uint32_t seat = t->seat[at];
         if (best_is_usable(s, seat) && (!s->seat_rules || best_check_seats(s, seat, seat + 1))) {
             t->usable[t->usable_count++] = at;
         }
     }
     sandbox_charge(s->L, (end - first) / 4 + 1);
-    return t->usable_count >= s->count;
+    return t->usable_count >= needed;
 }
 
 /* Puts into s->block the usable seats from the one with the index `from`, going round the table.
@@ -117,27 +117,35 @@ static bool leaves_single(const struct search *s)
     return false;
 }
 
-/* Adds a table's candidates to the heap. They rank as the first seat of the table does, and then by
- * the number of other guests between the party's seats. */
-static void add_candidates(struct search *s, struct tables *t, uint32_t table, size_t *heap_size)
+/* Adds to the heap a table's candidates that have other guests between the party's seats, or those
+ * that have none. They rank as the first seat of the table does, and then by the number of those
+ * guests. */
+static void add_candidates(struct search *s, struct tables *t, uint32_t table, bool with_gap,
+                           size_t *heap_size)
 {
     uint32_t size = t->first[table + 1] - t->first[table], head = t->seat[t->first[table]];
-    uint32_t choices = t->usable_count == s->count ? 1 : t->usable_count;
-    struct best_block block;
+    struct best_block block, tightest = { .tie_breaker = UINT64_MAX };
     best_key(&s->order, s->chart, chart_seat_row(s->chart, head), head, 1,
              t->usable_count - s->count + 1, &block);
-    for (uint32_t from = 0; from < choices; from++) {
+    for (uint32_t from = 0; from < t->usable_count; from++) {
         uint32_t last = t->usable[(from + s->count - 1) % t->usable_count];
         block.seat = t->usable[from];
-        block.tie_breaker = (last + size - block.seat) % size;
-        best_heap_push(t->heap, heap_size, &block);
+        block.tie_breaker = (last + size - block.seat) % size + 1 - s->count;
+        if (t->usable_count == s->count) { /* The seats are the same, wherever they begin. */
+            tightest = block.tie_breaker < tightest.tie_breaker ? block : tightest;
+        } else if ((block.tie_breaker > 0) == with_gap) {
+            best_heap_push(t->heap, heap_size, &block);
+        }
+    }
+    if (t->usable_count == s->count && (tightest.tie_breaker > 0) == with_gap) {
+        best_heap_push(t->heap, heap_size, &tightest);
     }
 }
 
 /* Puts the candidate that begins at position `at` of t->seat into s->block. */
 static void load_candidate(struct search *s, struct tables *t, uint32_t at)
 {
-    (void)list_usable(s, t, (uint32_t)table_of(s->chart, t->seat[at]));
+    (void)list_usable(s, t, (uint32_t)table_of(s->chart, t->seat[at]), s->count);
     uint32_t from = 0;
     while (t->usable[from] != at) {
         from++;
@@ -146,12 +154,13 @@ static void load_candidate(struct search *s, struct tables *t, uint32_t at)
 }
 
 /* Tries the candidates that leave a single free seat, or those that leave none, or all of them. */
-static bool try_candidates(struct search *s, struct tables *t, bool with_single, bool without)
+static bool try_candidates(struct search *s, struct tables *t, bool with_gap, bool with_single,
+                           bool without)
 {
     size_t heap_size = 0;
     for (uint32_t table = 0; table < chart_tables(s->chart); table++) {
-        if (list_usable(s, t, table)) {
-            add_candidates(s, t, table, &heap_size);
+        if (list_usable(s, t, table, s->count)) {
+            add_candidates(s, t, table, with_gap, &heap_size);
         }
     }
     while (heap_size > 0) {
@@ -175,8 +184,44 @@ bool best_search_tables(struct search *s, int orphans)
         return false;
     }
     struct tables t = push_tables(s);
-    bool done = best_finish_tier(s, try_candidates(s, &t, orphans == 1, true)) ||
-                (orphans == -1 && best_finish_tier(s, try_candidates(s, &t, true, false)));
+    bool done = false;
+    for (int with_gap = 0; with_gap < 2 && !done; with_gap++) {
+        done = best_finish_tier(s, try_candidates(s, &t, with_gap, orphans == 1, true)) ||
+               (orphans == -1 && best_finish_tier(s, try_candidates(s, &t, with_gap, true, false)));
+    }
+    lua_pop(s->L, 2);
+    return done;
+}
+
+/* Puts groups into s->block, at the table `first` and those after it. Returns whether that seats
+ * the party, in several groups of which one is at `first`. */
+static bool fill_groups(struct search *s, struct tables *t, uint32_t first)
+{
+    uint32_t seated = 0;
+    for (uint32_t table = first; table < chart_tables(s->chart) && seated < s->count; table++) {
+        (void)list_usable(s, t, table, 2);
+        uint32_t size = best_group_size(t->usable_count, s->count - seated, false);
+        if (table == first && (size == 0 || size == s->count)) {
+            return false;
+        }
+        for (uint32_t i = 0; i < size; i++) {
+            s->block[seated++] = t->seat[t->usable[i]];
+        }
+    }
+    return seated == s->count;
+}
+
+bool best_split_over_tables(struct search *s, int orphans)
+{
+    if (chart_tables(s->chart) == 0 || s->count < 4) {
+        return false;
+    }
+    struct tables t = push_tables(s);
+    bool done = false;
+    for (uint32_t first = 0; first < chart_tables(s->chart) && !done; first++) {
+        done = fill_groups(s, &t, first) && (orphans != 0 || !leaves_single(s)) && best_try(s);
+    }
+    done = best_finish_tier(s, done);
     lua_pop(s->L, 2);
     return done;
 }
