@@ -11,6 +11,8 @@ local KEEP_MS = 366 * 24 * 3600 * 1000 -- How long a change waits for a job that
 local LEFT_EVENTS_MAX = 200
 -- A provider returns each payment separately. The mail about a refund waits this long for the rest.
 local REFUND_WAIT_MS = 2 * 60 * 1000
+-- Each tap on the seat map can change a reservation. The mail waits this long for the next one.
+local CHOICE_WAIT_MS = 2 * 60 * 1000
 local UNDO_POLL_MS = 30 * 1000 -- How often a mail that waits for an undo looks at its order.
 
 -- If several things happen, the one with the highest rank names the mail.
@@ -56,7 +58,8 @@ local function unsent(tx, topic) return (tx:records "change":find({ topic = topi
 local function save(tx, order, change, kind)
     if kind and not change.kind then outbox.enqueue_change(tx, order, change.id) end
     if kind and RANKS[kind] >= (RANKS[change.kind] or 0) then change.kind = kind end
-    if change.kind ~= "refund" then change.due_at = nil end
+    local may_wait = change.kind == "refund" or change.kind == "changed" and change.held
+    if not may_wait then change.due_at = nil end
     change.expires_at = tx.now + (change.kind and KEEP_MS or 1)
     tx:records "change":put(change.id, change)
 end
@@ -78,12 +81,19 @@ end
 ---@param order Order
 ---@param kind string A key of RANKS.
 ---@param details? { gone?: (Place|{ event: Event })[], about?: table[], left?: Place[], giver?: string,
---- ends_at?: integer } The mail lists the places `gone` and `about`, and removes the events of `left` from the calendar
---- unless the order still has tickets for them.
+--- ends_at?: integer, is_choosing?: boolean } The mail lists the places `gone` and `about`, and removes the events of
+--- `left` from the calendar unless the order still has tickets for them. With `is_choosing`, one later mail reports
+--- all of a buyer's changes to a hold.
 function M.report(tx, order, kind, details)
     details = details or {}
     local change = current(tx, order, details.giver)
     change.ends_at = details.ends_at or change.ends_at
+    if details.is_choosing then
+        for _, earlier in ipairs(unsent(tx, change.topic)) do
+            if earlier.kind == "changed" and earlier.id ~= change.id then tx:records "change":delete(earlier.id) end
+        end
+        change.held, change.due_at = true, tx.now + CHOICE_WAIT_MS
+    end
     if details.about then change.about = describe.places(details.about, change.about) end
     if details.gone then
         change.gone = describe.places(details.gone, change.gone)

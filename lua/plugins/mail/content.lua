@@ -71,7 +71,7 @@ local function applies(tx, job, order)
     local undo_ms = changes.wait_for_undo(tx, order)
     if undo_ms then return false, undo_ms end
     local is_held = order.status == "held" and order.expires_at > tx.now
-    if job.kind == "offer" or job.kind == "reserved" then return is_held end
+    if job.kind == "offer" or job.kind == "reserved" or job.kind == "changed" and job.held then return is_held end
     if job.kind == "transfer" then return describe.is_live(order) and holds.is_paying(tx, order) end
     if is_held then return job.kind == "changed" or job.kind == "rescheduled" or job.kind == "hall_changed" end
     if order.status ~= "booked" then return false end

@@ -509,3 +509,24 @@ describe("the amounts of a mail", function()
         assert.is_nil(text:find "10 January")
     end)
 end)
+
+describe("a buyer who changes a reservation", function()
+    local house, order
+    before_each(function()
+        house = new_house()
+        order = house:grants(("reserve 1 %s A1 --until 2026-01-09T12:00Z --email ann@example.org"):format(ANN)).id
+        only_mail(house)
+        for _, seat in ipairs { "A2", "A3", "A4" } do
+            house:as { guest = ANN }:grants(("set-seats %s %s"):format(order, seat))
+            assert.same({}, new_mail(house, "10s"))
+        end
+    end)
+
+    it("gets one mail, with the last seats", function() assert.matches("seat 4", only_mail(house, "3m").text) end)
+
+    it("gets only the tickets if the booking follows", function()
+        house:grants(("confirm %s --method card"):format(order))
+        only_mail(house)
+        assert.same({}, new_mail(house, "3m"))
+    end)
+end)

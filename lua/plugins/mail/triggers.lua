@@ -46,7 +46,7 @@ function M.reseat(tx, order, gone)
         changes.report(tx, order, "changed", { left = gone, about = gone })
         outbox.schedule_reminders(tx, order)
     elseif describe.address(order) and holds.promise(tx, order) then
-        changes.report(tx, order, "changed")
+        changes.report(tx, order, "changed", { is_choosing = tx.user.guest ~= nil })
     end
 end
 
