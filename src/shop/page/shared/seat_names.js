@@ -5,7 +5,7 @@ import { translate } from "./text.js";
  * @typedef {{ section?: string, row: string, number: string, table?: string }} Parts */
 
 /** A table that has only a number gets the word for it. Any other name stands alone. @param {string} table */
-const tableName = (table) => /^\d+$/.test(table) ? translate("table", { table }) : table;
+export const tableName = (table) => /^\d+$/.test(table) ? translate("table", { table }) : table;
 
 /** Returns a name such as "Stalls, Row C, seat 4" or "Table 2, seat 3".
  * @param {Parts} parts

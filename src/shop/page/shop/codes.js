@@ -25,6 +25,12 @@ function changed(failure) {
     render(failure);
 }
 
+/** Adds a code, unless the buyer has entered it in another spelling. @param {string} code */
+function add(code) {
+    const plain = (/** @type {string} */ text) => text.toUpperCase().replace(/[\s-]/g, "");
+    if (![...codes.keys()].some((known) => plain(known) === plain(code))) codes.set(code, "pending");
+}
+
 /** Removes those of the buyer's presale and discount codes that have had no effect so far. */
 function dropUnapplied() {
     for (const [code, state] of codes) if (state !== "applied") codes.delete(code);
@@ -36,7 +42,7 @@ export function adoptLinkedCodes() {
     const url = new URL(location.href), linked = url.searchParams.getAll("code").map((code) => code.trim()).filter(Boolean);
     if (linked.length === 0) return;
     dropUnapplied();
-    for (const code of linked) codes.set(code, "pending");
+    linked.forEach(add);
     url.searchParams.delete("code");
     history.replaceState(null, "", url);
     changed();
@@ -112,7 +118,7 @@ export function createCodeField(apply, forPresale = false) {
         submitted.preventDefault();
         if (!input.value.trim()) return input.focus();
         dropUnapplied();
-        codes.set(input.value.trim(), "pending");
+        add(input.value.trim());
         input.value = "";
         changed();
         await apply();

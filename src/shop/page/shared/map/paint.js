@@ -2,6 +2,7 @@
  * and a change redraws a single row. Seat numbers and cells (the elements for clicks and screen readers) are created only for the
  * rows that the caller asks for. */
 import { svg } from "../dom.js";
+import { tableName } from "../seat_names.js";
 import { translate } from "../text.js";
 
 /** @typedef {import("./house.js").Geometry} Geometry */
@@ -159,7 +160,9 @@ function labelCell(cell, seat, appearance) {
 
 /** Returns an ARIA grid row with one focusable cell per seat. @param {Row} row @param {Appearance} appearance */
 function createCells(row, appearance) {
-    const group = svg("g", { role: "row", "aria-label": translate("row", { row: row.name }), "aria-rowindex": row.index + 1 });
+    const table = row.seats[0]?.table, isTable = table && row.seats.every((seat) => seat.table === table);
+    const name = isTable ? tableName(table) : translate("row", { row: row.name });
+    const group = svg("g", { role: "row", "aria-label": name, "aria-rowindex": row.index + 1 });
     row.seats.forEach((seat, at) => {
         const cell = svg("rect", { class: "cell", role: "gridcell", tabindex: -1, "aria-colindex": at + 1,
             "data-row": row.index, "data-at": at, x: rounded((seat.x - 0.5) * UNIT), y: rounded((seat.y - 0.5) * UNIT),

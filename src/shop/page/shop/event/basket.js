@@ -21,8 +21,14 @@ const toArgument = ({ seat, type, count }) => seat + (count ? `*${count}` : "") 
  * @param {Place[]} places */
 const keyOf = (places) => places.map(toArgument).sort().join(" ");
 
-/** Returns the number of tickets for one standing area. @param {Place[]} places @param {string} area */
-const countIn = (places, area) => places.reduce((sum, { seat, count = 0 }) => sum + (seat === area ? count : 0), 0);
+/** Returns the number of tickets. @param {Place[]} places */
+const countOf = (places) => places.reduce((sum, { count = 1 }) => sum + count, 0);
+
+/** @param {Order} order */
+const isOffer = (order) => Boolean(order.metadata?.waited_since);
+
+/** Returns whether staff have made this hold, for example on the phone. @param {Order} order */
+export const isReservation = (order) => isFarOff(order.expires_at) && !isOffer(order);
 
 /** Returns whether two entries are the same seat, or standing tickets of the same area and type.
  * @param {Place} a @param {Place} b */
@@ -149,10 +155,11 @@ export class Basket {
         return null;
     }
 
-    /** Sends one request at a time until the order that the server holds matches the buyer's selection. */
-    async #sync() {
+    /** Sends one request at a time until the order that the server holds matches the buyer's selection.
+     * @param {boolean} isFinal Whether spare tickets are given up too. */
+    async #sync(isFinal) {
         this.#pending = true;
-        while (keyOf(this.#selection) !== keyOf(this.#heldPlaces())) {
+        while (keyOf(this.#selection) !== keyOf(this.#heldPlaces()) && (isFinal || !this.hasSpare())) {
             const sent = [...this.#selection];
             try {
                 const order = await this.#send(sent);
@@ -176,11 +183,12 @@ export class Basket {
     }
 
     /** Replaces the selection. Returns a promise that resolves once the server has accepted or rejected the selection.
-     * @param {Place[]} places */
-    select(places) {
+     * @param {Place[]} places @param {boolean} [isFinal] Whether the buyer has finished choosing. */
+    select(places, isFinal = false) {
         this.#selection = places;
         // Start the request first, so that the page does not take the new selection for a confirmed one.
-        if (!this.#pending) this.#synced = this.#sync();
+        if (!this.#pending) this.#synced = this.#sync(isFinal);
+        else if (isFinal) this.#synced = this.#synced.then(() => this.#sync(true));
         this.#on.changed();
         return this.#synced;
     }
@@ -196,21 +204,23 @@ export class Basket {
     setCount(tickets) {
         const places = [...this.#selection], at = places.findIndex((one) => isSamePlace(one, tickets));
         places[at < 0 ? places.length : at] = tickets;
-        const wanted = places.filter((place) => place.count !== 0);
-        // A place of an offer would go to the next person at once, so it stays held while the buyer changes its type.
-        const isOffer = Boolean(this.#order?.metadata?.waited_since);
-        if (!isOffer || this.#pending || countIn(wanted, tickets.seat) >= countIn(this.#heldPlaces(), tickets.seat)) {
-            return this.select(wanted);
-        }
-        this.#selection = wanted;
-        this.#on.changed();
-        return this.#synced;
+        return this.select(places.filter((place) => place.count !== 0));
+    }
+
+    /** Returns whether the order holds more tickets than are selected. An offer or a reservation cannot grow again, so
+     * it keeps them until the buyer has chosen others or continues. */
+    hasSpare() {
+        const order = this.#order;
+        if (!order || !isOffer(order) && !isReservation(order)) return false;
+        return countOf(this.#selection) < countOf(this.#heldPlaces());
     }
 
     /** Returns an entry with the count 0 for each area in which the order holds more tickets than are selected.
      * @returns {Place[]} */
     spareAreas() {
-        const held = this.#pending ? [] : this.#heldPlaces();
+        const held = this.hasSpare() ? this.#heldPlaces() : [];
+        const countIn = (/** @type {Place[]} */ places, /** @type {string} */ area) =>
+            countOf(places.filter(({ seat }) => seat === area));
         return held.filter(({ seat, count }) => count && countIn(held, seat) > countIn(this.#selection, seat))
             .map(({ seat }) => ({ seat, count: 0 }));
     }
@@ -218,7 +228,8 @@ export class Basket {
     /** Waits for pending requests. Returns the order if it holds the current selection, and null otherwise. */
     async settledOrder() {
         const expected = keyOf(this.#selection);
-        await (this.spareAreas().length > 0 ? this.select(this.#selection) : this.#synced);
+        await this.#synced;
+        if (this.hasSpare()) await this.select(this.#selection, true);
         return keyOf(this.#heldPlaces()) === expected ? this.#order : null;
     }
 

@@ -19,7 +19,7 @@ import { isBeingPaid, orderPath } from "../payment/attempts.js";
 import { fetchPerformance } from "../sale.js";
 import { areaName, codeNote, describeSeat, isCompanion, placeName, priceOf, rememberTypeNames, titleOf, typeName,
     typesOf } from "../what.js";
-import { Basket, isBasket, isHeld, isSamePlace, onQueueRejection } from "./basket.js";
+import { Basket, isBasket, isHeld, isReservation, isSamePlace, onQueueRejection } from "./basket.js";
 import { createFinder } from "./finder.js";
 import { feeNote, heading, legend } from "./heading.js";
 import { layoutOf } from "./layout.js";
@@ -45,6 +45,12 @@ function categoriesByPrice(layout, prices) {
     const used = new Set([...layout.rows.flatMap((row) => row.seats.map((seat) => seat.category)),
         ...layout.areas.map((area) => area.category)]);
     return [...used].sort((a, b) => (priceOf(prices, b) ?? 0) - (priceOf(prices, a) ?? 0));
+}
+
+/** Removes the online fees from an event's prices. A reservation keeps those of the box office, which its receipt lists.
+ * @param {Prices|undefined} prices */
+function removeFees(prices) {
+    for (const one of prices?.prices ?? []) Object.assign(one, { all_in: one.price, fees: 0, per_order: 0 });
 }
 
 /** Tracks which seats of an event are taken and how many tickets are left, as updates arrive. */
@@ -126,9 +132,6 @@ class EventPage {
         this.categories = categoriesByPrice(layout, event.prices);
         this.availability = new Availability(seats);
 
-        // A party that waits sees its place in the queue, whichever seats are free.
-        if (this.availability.free > 0) this.#unseated = savedRequests()[id];
-
         this.notice = createNotice({ nameOf: (label) => this.#seatName(label), onAccept: (places) => this.addPlaces(places),
             isChosen: (label) => this.basket.selection().some(({ seat }) => seat === label),
             onCode: () => this.#openCodeField() });
@@ -173,6 +176,8 @@ class EventPage {
     async #refreshPrices() {
         const { prices } = this.event;
         const now = await request("GET", `/shop/events/${encodeURIComponent(this.id)}`).catch(() => null);
+        const order = this.basket.order();
+        if (order && isReservation(order)) removeFees(now?.prices);
         if (!prices || !now?.prices || JSON.stringify(now.prices) === JSON.stringify(prices)) return;
         Object.assign(prices, now.prices); // The parts of the page share this object.
         rememberTypeNames(this.event);
@@ -387,17 +392,19 @@ class EventPage {
         map?.select(labels, [...labels, ...basket.order()?.seats.map((place) => place.seat) ?? []]);
         this.panel.update();
         const isOpen = this.sale.isOpen(), soldOut = isOpen && this.availability.free <= 0 && selection.length === 0
-            && basket.spareAreas().length === 0;
+            && !basket.hasSpare();
         if (isOpen !== this.#wasOpen) map?.redraw();
         this.#wasOpen = isOpen;
         this.#renderCodeField();
         this.tickets.element.hidden = Boolean(map) && (!isOpen || this.layout.areas.length === 0);
         this.#showAreaCounts();
         this.#mapHelp.hidden = this.finder.hidden = !isOpen || selection.length > 0 || soldOut;
-        const mayWait = soldOut || isOpen && this.#unseated && selection.length === 0;
+        // A party that waits sees its place in the queue and its offer, whichever seats are free.
+        const party = this.#unseated ?? (soldOut ? undefined : savedRequests()[this.id]);
+        const mayWait = soldOut || isOpen && party && selection.length === 0;
         if (mayWait && !this.#waitingList) {
             this.#waitingList = createWaiting(this.id, this.categories, (order) => basket.setOrder(order), Boolean(map),
-                this.event.prices, this.#unseated);
+                this.event.prices, party);
             fill(this.#waitingSlot, this.#noFitNote, this.#waitingList.element);
         }
         this.#waitingSlot.hidden = !mayWait;
@@ -531,6 +538,7 @@ export async function showEvent(main, settings, id) {
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = title; // The waiting room may have changed the title.
     rememberTypeNames(event);
+    if (holds?.basket && isReservation(holds.basket)) removeFees(event.prices);
     const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { currency: event.currency })),
             ...slot("event", { event })]);

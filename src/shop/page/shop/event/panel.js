@@ -29,7 +29,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
     const element = h("section", { class: "basket stack", "aria-labelledby": "basket", hidden: true },
         h("div", { class: "apart" }, h("h2", { id: "basket" }, title), countdown.element), countdown.question,
         forAll, list, cost, h("div", { class: "basket-bar" }, barText, next),
-        h("button", { type: "button", class: "quiet", onclick: () => basket.select([]) }, translate("give-back")));
+        h("button", { type: "button", class: "quiet", onclick: () => basket.select([], true) }, translate("give-back")));
 
     /** Returns a category's types, with the current early-bird price in place of each that has one. A ticket keeps its
      * `own` type even if that is no longer on sale. @param {string} category @param {string|null} own */
@@ -129,7 +129,7 @@ export function createPanel({ basket, prices, nameOf, categoryOf, isAccessible, 
                 : wasInGroupMenu && groupMenu;
             if (field instanceof HTMLElement) field.focus();
             else if (hadFocus && !element.contains(document.activeElement)) next.focus();
-            const isPriced = basket.spareAreas().length === 0; // Otherwise the order still has more tickets.
+            const isPriced = !basket.hasSpare();
             if (order) fill(cost, isPriced && receipt(order));
             fill(barText, h("strong", null, order?.price && isPriced ? money(order.price, order.currency) : ""), h("span", null,
                 translate("tickets-count", { count: wanted.reduce((sum, place) => sum + (place.count ?? 1), 0) })));

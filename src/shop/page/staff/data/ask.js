@@ -15,7 +15,7 @@ import { localized } from "../../shared/text.js";
  *   fees?: { text: string, amount: number }[], order?: string, orders?: Settlement[] }} Settlement */
 /** The response of the `order` command. Amounts are in minor units.
  * @typedef {{ order: string, status: string, customer: string, expires_at: number|null, seats: Place[], lines: Line[],
- *   price: number, currency: string|null, metadata: any, index?: number,
+ *   price: number, currency: string|null, metadata: any, index?: number, booked_at?: number|null,
  *   paid?: number, balance?: number, refund_owed?: number, refunds?: { price: number }[], settlement?: Settlement,
  *   items?: { item: string, text: string, event?: string, count: number, price: number, gift_card?: boolean }[],
  *   answers?: Record<string, any>, ticket_answers?: (Record<string, any>|null)[] }} Order */

@@ -124,6 +124,8 @@ export default {
         "resend": "Resend tickets",
         "resent": "The tickets are on their way to {email}.",
         "edit-details": "Edit details",
+        "same-address": { one: "Use this address for the customer's other order too",
+            other: "Use this address for the customer's {count} other orders too" },
         "cancel-seats": { one: "Cancel {count} seat", other: "Cancel {count} seats" },
         "cancel-question": { one: "Cancel {count} seat?", other: "Cancel {count} seats?" },
         "cancel-text": "{name}: {seats}. The seats will go back on sale immediately.",
