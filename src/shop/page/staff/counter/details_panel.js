@@ -29,7 +29,8 @@ export function detailsPanel(desk, { order }) {
     // A mail has no personal link while its buyer's orders have different addresses.
     const forAll = h("input", { type: "checkbox", id: "all-orders", checked: true }), forAllSlot = h("div");
     const others = ordersWithSameAddress(order).then((found) => {
-        if (found.length > 0) forAllSlot.append(h("label", { class: "choice" }, forAll, t("same-address", { count: found.length })));
+        const count = found.length;
+        if (count > 0) forAllSlot.append(h("label", { class: "choice" }, forAll, t("same-address", { count })));
         return found;
     });
     async function save() {
