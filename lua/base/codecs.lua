@@ -16,6 +16,8 @@
 ---@field distance fun(a: string, b: string): integer
 --- Returns the width of a Unicode code point in terminal columns.
 ---@field columns fun(code: integer): integer
+--- The function of src/base/safe_text.h. Use it through base/safe_text.lua.
+---@field safe_text fun(text: string, replacement: string, kept: string): string
 --- Converts "90" (seconds), "500ms", "15m", "2h" or "1d" to milliseconds, at most 2^52. Returns nothing for other text.
 ---@field duration fun(text: string): integer?
 --- The parser behind calendar.parse. The third result is 0 if the time has no fraction of a second.

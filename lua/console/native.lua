@@ -142,6 +142,10 @@
 ---@field json_string fun(text: string): string
 --- Returns the last element of a JSON list as text, and its position.
 ---@field last_element fun(json: string): string?, integer
+--- Returns the first and the last position of a member's value in a JSON object.
+---@field json_member fun(json: string, name: string): integer?, integer
+--- Returns the text of each element of a JSON list, or nothing for another value.
+---@field json_elements fun(json: string): string[]?
 --- With `unlimited`, the draft may use minutes and gigabytes, where a node would stop.
 ---@field draft fun(unlimited?: boolean): Draft
 ---

@@ -2,6 +2,7 @@
 ---
 --- A subcommand fails by raising a Problem. The exit status is then 2 for the code BADARG, and otherwise 1.
 local native = require "console.native"
+local safe_text = require "base.safe_text"
 
 local M = { DONE = 0, FAILED = 1, USAGE = 2 }
 
@@ -44,7 +45,7 @@ function M.fail_with_usage(text) error({ text = text, status = M.USAGE }, 0) end
 function M.usage_error(o, message)
     local usage = o.form and require("console.help.usage").reminder(o.form, o.word ~= nil) or ""
     error({ code = "BADARG", message = message, status = M.USAGE,
-        text = ("BADARG %s\n%s"):format(message:gsub("%c", "?"), usage) }, 0)
+        text = ("BADARG %s\n%s"):format(safe_text.line(message), usage) }, 0)
 end
 
 local function add_traceback(problem) return type(problem) == "table" and problem or debug.traceback(problem, 2) end
@@ -159,7 +160,7 @@ function M.say(line) io.stdout:write(line, "\n") end
 
 --- Prints a line on stderr.
 ---@param line string
-function M.note(line) io.stderr:write(line .. "\n") end
+function M.note(line) io.stderr:write(safe_text.lines(line) .. "\n") end
 
 --- Returns a count with its noun, such as "1 seat" or "2 seats".
 ---@param count integer
@@ -175,7 +176,7 @@ end
 
 --- Tells whether output to a terminal may have colors.
 ---@return boolean
-function M.wants_color() return not os.getenv "NO_COLOR" and (os.getenv "TERM" or "dumb") ~= "dumb" end
+function M.wants_color() return (os.getenv "NO_COLOR" or "") == "" and (os.getenv "TERM" or "dumb") ~= "dumb" end
 
 --- Tells whether a person can see a question on `out` and answer it.
 ---@param out file*
@@ -188,7 +189,7 @@ function M.can_ask(out) return native.is_terminal(io.stdin) and native.is_termin
 function M.confirm(out, question, input)
     local mode = native.terminal_mode()
     native.enable_echo() -- The console turns it off while a statement runs.
-    out:write(question)
+    out:write(safe_text.lines(question))
     out:flush()
     local answer = (input or io.stdin):read "l" or ""
     native.restore_terminal(mode)

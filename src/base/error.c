@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/safe_text.h"
 
 static const struct {
     const char *wire;
@@ -63,14 +64,7 @@ int error_from_wire(const char *wire, size_t len)
 
 /* Replaces control characters with '?', because an error must be a single line in a terminal and in
  * RESP. */
-static void replace_control_bytes(char *text)
-{
-    for (unsigned char *p = (unsigned char *)text; *p != 0; p++) {
-        if (*p < 0x20 || *p == 0x7f) {
-            *p = '?';
-        }
-    }
-}
+static void replace_control_bytes(char *text) { text[safe_text(text, strlen(text), '?', "")] = 0; }
 
 int error_vset(struct error *e, int code, const char *fmt, va_list args)
 {

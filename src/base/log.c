@@ -8,6 +8,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/safe_text.h"
+
 static _Atomic int log_level = LOG_INFO;
 static log_sink_cb log_sink;
 static void *log_sink_arg;
@@ -58,11 +60,7 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
-    for (unsigned char *p = (unsigned char *)text; *p != 0; p++) {
-        if (*p < 0x20 || *p == 0x7f) {
-            *p = ' ';
-        }
-    }
+    text[safe_text(text, strlen(text), ' ', "")] = 0;
     if (log_sink != NULL) {
         log_sink(log_sink_arg, level, module, text);
         return;

@@ -15,6 +15,7 @@
 
 #include "base/limits.h"
 #include "base/program.h"
+#include "base/safe_text.h"
 #include "base/text.h"
 #include "base/text_decode.h"
 #include "base/text_time.h"
@@ -434,9 +435,25 @@ static int codec_distance(lua_State *L)
     return 1;
 }
 
+/* utf8proc gives no width to a spacing mark, such as most vowel signs of Hindi, but wcwidth() and
+ * therefore terminals give it a column. */
 static int codec_columns(lua_State *L)
 {
-    lua_pushinteger(L, utf8proc_charwidth((utf8proc_int32_t)luaL_checkinteger(L, 1)));
+    utf8proc_int32_t code = (utf8proc_int32_t)luaL_checkinteger(L, 1);
+    bool is_spacing_mark = utf8proc_category(code) == UTF8PROC_CATEGORY_MC;
+    lua_pushinteger(L, is_spacing_mark ? 1 : utf8proc_charwidth(code));
+    return 1;
+}
+
+static int codec_safe_text(lua_State *L)
+{
+    luaL_Buffer result;
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    const char *replacement = luaL_checkstring(L, 2), *kept = luaL_checkstring(L, 3);
+    lua_codecs_charge(L, len / 16);
+    char *copy = memcpy(luaL_buffinitsize(L, &result, len), text, len);
+    luaL_pushresultsize(&result, safe_text(copy, len, replacement[0], kept));
     return 1;
 }
 
@@ -554,6 +571,7 @@ void lua_codecs_open(lua_State *L)
         { "xml", codec_xml },
         { "distance", codec_distance },
         { "columns", codec_columns },
+        { "safe_text", codec_safe_text },
         { "duration", codec_duration },
         { "date", codec_date },
         { "ascii_domain", codec_ascii_domain },

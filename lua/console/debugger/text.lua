@@ -17,11 +17,7 @@ function M.error(problem)
     return ("%s %s%s"):format(problem.code, problem.message, (problem.hint or "") ~= "" and "; " .. problem.hint or "")
 end
 
---- Replaces control characters other than tabs and newlines, so that a customer's text cannot control the terminal. The
---- second pattern matches the C1 control characters in UTF-8.
----@param text string
----@return string
-function M.printable(text) return (text:gsub("[\0-\8\11-\31\127]", "?"):gsub("\194[\128-\159]", "?")) end
+M.printable = require("base.safe_text").lines
 
 --- Formats arguments as a command line. A long or binary argument is replaced by its size.
 ---@param words string[]

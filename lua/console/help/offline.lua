@@ -9,8 +9,10 @@ local listed = require "features.sessions.listed_commands"
 local native = require "console.native"
 local own_words = require "console.words"
 local program = require "console.program"
+local safe_text = require "base.safe_text"
 local subcommands = require "console.subcommands"
 local syntax = require "console.syntax"
+local troff = require "console.help.troff"
 local usage = require "console.help.usage"
 
 local M = {}
@@ -140,7 +142,7 @@ function M.complete(line)
     local last = words[#words]
     for _, item in ipairs((candidates(words))) do
         if item.text:sub(1, #last) == last and not seen[item.text] then
-            lines[#lines + 1], seen[item.text] = item.text .. "\t" .. (item.help or ""):gsub("%c", " "), true
+            lines[#lines + 1], seen[item.text] = item.text .. "\t" .. safe_text.line(item.help or "", " "), true
         end
     end
     return table.concat(lines, "\n")
@@ -148,21 +150,13 @@ end
 
 -- ---- The manual page ------------------------------------------------------------------------
 
---- Escapes text for troff, so that no line is read as a troff command, and hyphens stay plain ASCII when the reader
---- copies them.
-local function troff(text)
-    text = text:gsub("\\", "\\e"):gsub("%-", "\\-") -- In troff, \e prints a backslash.
-    -- troff reads a line that starts with . or ' as a command, unless the invisible character \& comes first. The
-    -- temporary newline lets the pattern match the first line too.
-    return (("\n" .. text):gsub("\n([.'])", "\n\\&%1"):sub(2))
-end
-
 --- Formats a command's help as a troff entry for the manual page.
 local function command_entry(help, definition)
     local text = help.run(nil, { topic = definition.name })
     local line, summary, rest = text:match("^([^\n]*)\n([^\n]*)\n(.*)$")
-    -- .TP starts a list entry, .B prints its title in bold, and the lines between .nf and .fi are not reflowed.
-    return (".TP\n.B %s\n%s\n.nf\n%s\n.fi"):format(troff(line), troff(summary), troff(rest))
+    -- .TP starts a list entry, .B prints its title in bold, and \: allows a line break.
+    return (".TP\n.B %s\n%s\n%s")
+        :format(troff.escaped(line):gsub("|", "|\\:"), troff.escaped(summary), troff.block(rest))
 end
 
 --- Returns the manual page as troff text.
@@ -170,17 +164,17 @@ function M.manual()
     local commands = M.commands()
     local help = load_command(commands, "help")
     local out = {
-        (".TH USHER 1 \"\" \"usher %s\""):format(native.version),
+        (".TH USHER 1 \"\" \"usher %s\"\n.nh\n.ad l"):format(native.version), -- No hyphens and no justification.
         ".SH NAME\nusher \\- seat reservation node, its console and its clients",
-        ".SH SYNOPSIS\n.nf\n" .. troff(subcommands.help()) .. ".fi\n.SH SUBCOMMANDS",
+        ".SH SYNOPSIS\n" .. troff.block(subcommands.help()) .. "\n.SH SUBCOMMANDS",
     }
     for _, form in ipairs(subcommands.forms()) do
-        out[#out + 1] = (".SS usher %s\n.nf\n%s.fi"):format(troff(form.name), troff(usage.help(form, true)))
+        out[#out + 1] = (".SS usher %s\n%s"):format(troff.escaped(form.name), troff.block(usage.help(form, true)))
     end
     out[#out + 1] = ".SH COMMANDS\nType a command after\n.B usher\nor in the console, or send it from any Redis client."
     for _, definition in ipairs(listed(commands)) do out[#out + 1] = command_entry(help, definition) end
     for _, place in ipairs { { "prompt", "THE CONSOLE" }, { "scratch", "A SCRATCH COPY" } } do
-        out[#out + 1] = (".SH WORDS OF %s\n.nf\n%s.fi"):format(place[2], troff(usage.list(own_words.of(place[1]), "")))
+        out[#out + 1] = (".SH WORDS OF %s\n%s"):format(place[2], troff.block(usage.list(own_words.of(place[1]), "")))
     end
     out[#out + 1] = ".SH FILES\n.I ./config.lua\nor\n.I /etc/usher/config.lua\n" ..
         "defines the profiles. If neither file exists, the profile\n.B default\nhas three nodes on localhost."

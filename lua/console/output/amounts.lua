@@ -1,5 +1,6 @@
 --- Converts amounts of money from minor units, such as 3500 cents, to decimal text, such as "35.00", for output that
 --- people read. This module has no side effects.
+local declared_types = require "console.output.declared_types"
 local money = require "usher.money"
 
 local M = {}
@@ -34,35 +35,17 @@ function M.report(command, rows)
     return copies
 end
 
-local types ---@type table<string, ApiType>?
-
---- Adds the type expression of each field that a value of this type may have. Those of alternatives are joined.
-local function add_fields(fields, expression, seen)
-    for name in expression:gmatch "%u%w*" do
-        local declaration = not seen[name] and assert(types)[name]
-        seen[name] = true
-        if declaration then
-            add_fields(fields, declaration.is or declaration.extends or "", seen)
-            for _, field in ipairs(declaration.fields or {}) do
-                local key = field[1]:match "^[^?]*"
-                fields[key] = (fields[key] or field[2]) == field[2] and field[2] or fields[key] .. "|" .. field[2]
-            end
-        end
-    end
-    return fields
-end
-
-local function with_decimals(value, expression, currency, known)
+local function with_decimals(value, expression, currency)
     if type(value) ~= "table" then
         local is_amount = currency and expression:find "^money%f[^%w]" and not expression:find "integer"
         return is_amount and math.type(value) == "integer" and money.decimal(value, currency) or value
     end
-    known[expression] = known[expression] or add_fields({}, expression, {})
+    if declared_types.is_stored(value) then return value end
     if type(value.currency) == "string" then currency = value.currency end
     local copy, of_members = {}, expression:match "^table<[^,]*, *(.*)>$"
     for key, member in pairs(value) do
-        local inner = of_members or type(key) == "number" and expression or known[expression][key]
-        copy[key] = inner and with_decimals(member, inner, currency, known) or member
+        local inner = of_members or type(key) == "number" and expression or declared_types.fields_of(expression)[key]
+        copy[key] = inner and with_decimals(member, inner, currency) or member
     end
     return copy
 end
@@ -83,11 +66,7 @@ end
 function M.for_terminal(context, value)
     local response = context.response
     if context.piped or context.format ~= "table" or not response or not has_currency(value) then return value end
-    if not types then
-        types = {}
-        for _, declaration in ipairs(require "node.api.types") do types[declaration.name] = declaration end
-    end
-    return with_decimals(value, response, nil, {}) --[[@as table]]
+    return with_decimals(value, response, nil) --[[@as table]]
 end
 
 return M

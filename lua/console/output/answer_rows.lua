@@ -1,5 +1,6 @@
 --- Converts responses to rows, columns and cell texts, for both tables and CSV. It has no side effects.
 local declared = require "base.console_declarations"
+local declared_types = require "console.output.declared_types"
 local sorted_keys = require("base.collections").sorted_keys
 
 local M = {}
@@ -29,7 +30,7 @@ end
 
 local COUNTS = { "free", "held", "booked", "blocked" }
 
-local function seat_of(item) return type(item) == "table" and (item.seat or item.area) or nil end
+local function seat_of(item) return declared_types.is_place(item) and (item.seat or item.area) or nil end
 
 --- Formats a seat or some standing tickets as a command argument, such as "A1=child" or "FLOOR*3". If `show_event` is
 --- true, the event's ID is added as a prefix.
@@ -60,6 +61,7 @@ local function cell(context, key, value)
         local offset = tostring(os.date("%z", seconds)):gsub("(%d%d)$", ":%1") -- "+0100" becomes "+01:00".
         return os.date("%Y-%m-%dT%H:%M:%S", seconds) .. (offset == "+00:00" and "Z" or offset)
     end
+    -- This is the rule of piped CSV. Other values are already safe.
     if type(value) ~= "table" then return (tostring(value):gsub("[%c\127]", "?")) end
     if is_list(value) then
         local parts = {}
@@ -78,8 +80,7 @@ local function cell(context, key, value)
         return table.concat(parts, " ")
     end
     local parts = {}
-    -- A table with the key `free` holds seat counts, which are shown in a fixed order.
-    for _, k in ipairs(value.free and COUNTS or sorted_keys(value)) do
+    for _, k in ipairs(declared_types.is_counts(value) and COUNTS or sorted_keys(value)) do
         local text = cell(context, tostring(k), value[k])
         local change = type(value[k]) == "table" and value[k] or {}
         if change.from ~= nil or change.to ~= nil then text = "(" .. text .. ")" end

@@ -3,6 +3,7 @@ local amounts = require "console.output.amounts"
 local answer_rows = require "console.output.answer_rows"
 local csv_columns = require "console.output.csv_columns"
 local declared = require "base.console_declarations"
+local declared_types = require "console.output.declared_types"
 local settlement_text = require "node.settlement_text"
 local syntax = require "base.csv_syntax"
 
@@ -40,7 +41,7 @@ local function csv_value(context, key, value)
     if type(value) ~= "table" then return cell(context, key, value) end
     if not is_list(value) then return json_text(value) end
     for _, item in ipairs(value) do
-        if type(item) == "table" and not (item.seat or item.area) then return json_text(value) end
+        if type(item) == "table" and not declared_types.is_place(item) then return json_text(value) end
     end
     return cell(context, key, value)
 end

@@ -144,12 +144,7 @@ local function row_line(render, context, value, columns)
     return table.concat(lines, "\n") .. "\n"
 end
 
---- Formats one message of a streaming command, including the final newline. `text` is the message as JSON, and `value`
---- is the decoded message. `kind` is "live" for an event's initial seat map, "change" for an update to that map, or
---- "row" for one row of a list.
----@param render table the module console.render
----@param kind string "live" | "change" | "row"
-function M.frame(render, kind, text, value, columns, context)
+local function in_format(render, kind, text, value, columns, context)
     if kind == "row" and context.chosen and context.chosen[1] ~= "all" then
         if context.format == "json" or context.format == "lua" then
             return render.render(text, value, columns, context) .. "\n"
@@ -177,6 +172,16 @@ function M.frame(render, kind, text, value, columns, context)
     if context.format == "csv" then return csv_changes(render, value) end
     if state.map and state.map.event == value.event then return redraw(context, apply_changes(value)) end
     return change_line(context, value)
+end
+
+--- Formats one message of a streaming command, including the final newline. `text` is the message as JSON, and `value`
+--- is the decoded message. `kind` is "live" for an event's initial seat map, "change" for an update to that map, or
+--- "row" for one row of a list.
+---@param render table the module console.render
+---@param kind string "live" | "change" | "row"
+function M.frame(render, kind, text, value, columns, context)
+    local function format(safe, names) return in_format(render, kind, text, safe, names, context) end
+    return (render.safely(context, value, columns, format))
 end
 
 return M

@@ -6,12 +6,14 @@ local program = require "console.program"
 -- `less` shows colors, and by default leaves the text on the screen and quits on Ctrl-C. `cat` takes what the pager has
 -- not read, so that writing never raises SIGPIPE.
 local SHELL = [[trap : INT; LESS="-R ${LESS--FXK}" /bin/sh -c %s; status=$?; cat >/dev/null; exit $status]]
+-- The text is UTF-8 whatever the locale says, and without a locale `less` would show its bytes.
+local CHARSET = 'export LESSCHARSET="${LESSCHARSET:-utf-8}"; '
 local NOT_STARTED = { [126] = true, [127] = true }
 
 --- Tells whether the pager has run.
 local function run(command, out, text, mode)
     out:flush()
-    local pipe = io.popen(SHELL:format(program.shell_word("trap : INT; " .. command)), "w")
+    local pipe = io.popen(CHARSET .. SHELL:format(program.shell_word("trap : INT; " .. command)), "w")
     if not pipe then return false end
     pipe:write(text, "\n")
     local _, _, status = pipe:close()

@@ -4,6 +4,7 @@ local formats = require "console.output.formats"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
+local safe_text = require "base.safe_text"
 
 local M = {}
 
@@ -72,11 +73,11 @@ local function end_progress(printer)
 end
 Printer.end_progress = end_progress
 
---- Prints text on stderr as it is.
+--- Prints a script's text on stderr.
 ---@param text string
 function Printer:error_output(text)
     end_progress(self)
-    io.stderr:write(text)
+    io.stderr:write(native.is_terminal(io.stderr) and safe_text.printed(text) or text)
     self.has_open_line = text:sub(-1) ~= "\n"
 end
 
@@ -115,7 +116,9 @@ end
 local function print_formatted(printer, kind, json, columns)
     local ok, text, note = pcall(formatted, printer, kind, json, columns)
     local ending = kind and "" or "\n"
-    if not ok or not text then text, note, ending = json, nil, "\n" end
+    if not ok or not text then
+        text, note, ending = printer.on_terminal and safe_text.json(json) or json, nil, "\n"
+    end
     write(printer, text, ending, not kind)
     if note then program.note(note) end
 end
@@ -159,7 +162,8 @@ function Printer:page(text) write(self, text, "\n", true) end
 local function print_lua(printer, value)
     local has_layout = printer.format ~= "table" or not (printer.on_terminal or value.piped)
     if value.json and has_layout then return printer:print(value.json) end
-    printer:page(printer.color and require("console.prompt.highlight").lua(value.text) or value.text)
+    local text = printer.on_terminal and safe_text.lines(safe_text.lua(value.text)) or value.text
+    printer:page(printer.color and require("console.prompt.highlight").lua(text) or text)
 end
 
 --- On a terminal, the next output overwrites a progress line, unless the line ends with a newline.
@@ -169,7 +173,8 @@ local function print_progress(printer, text)
         program.note((text:gsub("\n$", "")))
     else
         -- The last column stays free, so that the line does not wrap.
-        io.stderr:write(program.erase_line() .. text:sub(1, native.terminal_size(printer.out) - 1))
+        local columns = native.terminal_size(printer.out) - 1
+        io.stderr:write(program.erase_line() .. require("console.output.text_width").cut(safe_text.line(text), columns))
         printer.shows_progress = true
     end
 end
@@ -191,7 +196,7 @@ function Printer:frame(kind, text, columns)
         print_formatted(self, kind, text, self.columns)
     elseif kind == "out" then
         end_progress(self)
-        self.out:write(text)
+        self.out:write(self.on_terminal and safe_text.printed(text) or text)
         self.has_open_line = self.on_terminal and text:sub(-1) ~= "\n"
         native.flush(self.out)
     end

@@ -4,10 +4,13 @@ local answer_rows = require "console.output.answer_rows"
 local cancellation_text = require "console.output.cancellation_text"
 local csv = require "console.output.csv"
 local declared = require "base.console_declarations"
+local declared_types = require "console.output.declared_types"
 local formats = require "console.output.formats"
 local lua_source = require "base.lua_source"
 local named_columns = require "console.output.named_columns"
+local natural_order = require "console.output.natural_order"
 local report_text = require "console.output.report_text"
+local safe_text = require "base.safe_text"
 local seat_map = require "console.output.seat_map"
 local settlement_text = require "node.settlement_text"
 local short_table = require "console.output.short_table"
@@ -213,11 +216,13 @@ local AREA_COLUMNS = { "area", "category", "capacity", "free", "held", "booked" 
 -- Returns whether the value is a list of objects other than seats and standing tickets. Such a list is shown as a
 -- separate table.
 local function is_object_list(value)
-    local first = type(value) == "table" and not answer_rows.has_holes(value) and value[1]
-    if type(first) ~= "table" or is_list(first) then return false end
+    if not is_list(value) or not value[1] or answer_rows.has_holes(value) then return false end
+    for _, item in ipairs(value) do
+        if type(item) ~= "table" or item[1] ~= nil then return false end
+    end
+    if is_list(value[1]) then return false end
     -- Both a standing ticket and the description of a standing area have `area`, but a ticket has no `capacity`.
-    local is_standing_ticket = first.area and not first.capacity
-    return not (first.seat or is_standing_ticket)
+    return not declared_types.is_place(value[1]) or value[1].capacity ~= nil and not value[1].seat
 end
 
 --- An amount may already be a decimal text.
@@ -299,7 +304,7 @@ local function seats(context, value)
     if value.rows then return table.concat(seat_map.draw(context, value), "\n") end
     local lines, rows = seat_map.counts(context, value), {}
     seat_map.areas(context, value, lines)
-    for _, name in ipairs(sorted_keys(value.taken or {})) do
+    for _, name in ipairs(natural_order.sorted_keys(value.taken or {})) do
         rows[#rows + 1] = { seat = name, status = value.taken[name] }
     end
     if #rows > 0 then
@@ -312,30 +317,9 @@ end
 
 -- ---- Formats ----------------------------------------------------------------------
 
---- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
---- continue with a small indent.
 local function wrap_text(context, text)
-    text = text:gsub("[^%C\n\t]", "?") -- Replace control characters other than newlines and tabs.
-    if context.piped or width_of(text) <= context.width then return text end
-    local lines = {}
-    for line in (text .. "\n"):gmatch("(.-)\n") do
-        if width_of(line) <= context.width then
-            lines[#lines + 1] = line
-        else
-            -- `left` is the first column, which ends at two or more spaces. If there is none or it is too wide, `left`
-            -- is just the indentation.
-            local left = line:match("^%s*%S.-%s%s+") or line:match("^%s*")
-            if width_of(left) > context.width // 2 then left = line:match("^%s*") end
-            -- Without a first column, indent the continuation lines by 4 more spaces. However large the indent is,
-            -- leave at least 8 columns for the text.
-            local indent = left:find("%S") and width_of(left) or #left + 4
-            local rest = line:sub(#left + 1)
-            for i, part in ipairs(width.wrap(rest, math.max(8, context.width - indent))) do
-                lines[#lines + 1] = (i == 1 and left or (" "):rep(indent)) .. part
-            end
-        end
-    end
-    return table.concat(lines, "\n")
+    if context.piped then return (text:gsub("[^%C\n\t]", "?")) end -- It may be a file, such as a policy's source.
+    return width.wrap_lines(safe_text.lines(text), context.width)
 end
 
 --- Returns the columns without `price` and `lines` if every row is an order that costs nothing.
@@ -427,7 +411,7 @@ local function as_table(context, value, columns)
 end
 
 --- Formats a table key for a Lua constructor, in brackets unless it is a plain identifier.
-local function lua_key(key) return lua_source.is_name(key) and key or ("[%q]"):format(key) end
+local function lua_key(key) return lua_source.is_name(key) and key or ("[%q]"):format(key):gsub("\\\n", "\\n") end
 
 --- Formats a value as indented Lua source with sorted keys.
 local function as_lua(value, indent)
@@ -521,14 +505,7 @@ end
 ---@field chosen? string[] The names after --columns.
 ---@field expand? string What the user can type to see everything. Only then is a list shortened.
 
---- Formats one response.
----@param text string the response as JSON
----@param value any the decoded response
----@param columns string[] wanted columns, may be empty
----@param context RenderContext
----@return string # without a final newline
----@return string? note a message for stderr, which is not part of the data
-function M.render(text, value, columns, context)
+local function in_format(text, value, columns, context)
     if context.chosen and type(value) == "table" then
         local chosen, note = with_chosen(context, value)
         if chosen then return chosen, note end
@@ -552,8 +529,40 @@ function M.render(text, value, columns, context)
     local laid_out = type(value) == "table" and declared.first("text", context, value, columns, grid)
     if laid_out then return laid_out end
     -- A seating chart is printed as JSON, so that the user can save it to a file.
-    if type(value) == "table" and value.sections and value.areas then return text end
+    if type(value) == "table" and value.sections and value.areas then
+        return context.piped and text or safe_text.json(text)
+    end
     return as_table(context, value, columns)
+end
+
+local SAFE_AS = { json = safe_text.json, lua = safe_text.lua }
+
+--- Calls `format` with a response and its columns, so that no text in them changes how other text is shown. A table's
+--- values are made safe before they are measured. The other formats are for programs, and change only at a terminal.
+---@param context RenderContext
+---@param value any
+---@param columns string[]
+---@param format fun(value: any, columns: string[]): string, string?
+---@return string text, string? note
+function M.safely(context, value, columns, format)
+    local is_read = context.format == "table" or context.format == "csv" and not context.piped
+    local has_cells = is_read and type(value) == "table"
+    if has_cells then value, columns = safe_text.value(value), safe_text.value(columns) end
+    if not SAFE_AS[context.format] then declared_types.find_stored(value) end
+    local text, note = format(value, columns)
+    if has_cells or context.piped then return text, note end
+    return (SAFE_AS[context.format] or safe_text.lines)((text:gsub("\r%f[\n\0]", ""))), note
+end
+
+--- Formats one response.
+---@param text string the response as JSON
+---@param value any the decoded response
+---@param columns string[] wanted columns, may be empty
+---@param context RenderContext
+---@return string # without a final newline
+---@return string? note a message for stderr, which is not part of the data
+function M.render(text, value, columns, context)
+    return M.safely(context, value, columns, function(safe, names) return in_format(text, safe, names, context) end)
 end
 
 return M

@@ -41,11 +41,21 @@ function M.short(text, width, tail)
     return M.cut(text, math.max(0, width - 1 - M.of(kept_tail))) .. "\u{2026}" .. kept_tail
 end
 
+--- An amount and its currency, such as "12.00 EUR", count as one word if they fit in `width` columns.
+local function words_of(text, width)
+    local words = {}
+    for word in text:gmatch "%S+" do
+        local joined = word:find "^%u%u%u%p*$" and (words[#words] or ""):find "%d$" and words[#words] .. " " .. word
+        if joined and M.of(joined) <= width then words[#words] = joined else words[#words + 1] = word end
+    end
+    return words
+end
+
 --- Wraps text at spaces into lines of at most `width` columns. A longer word is split.
 ---@return string[] lines
 function M.wrap(text, width)
     local lines, line = {}, ""
-    for word in text:gmatch("%S+") do
+    for _, word in ipairs(words_of(text, width)) do
         if line ~= "" and M.of(line) + 1 + M.of(word) > width then
             lines[#lines + 1] = line
             line = ""
@@ -60,6 +70,34 @@ function M.wrap(text, width)
     end
     lines[#lines + 1] = line
     return lines
+end
+
+--- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
+--- continue with a small indent.
+---@param text string
+---@param columns integer
+---@return string
+function M.wrap_lines(text, columns)
+    if M.of(text) <= columns then return text end
+    local lines = {}
+    for line in (text .. "\n"):gmatch("(.-)\n") do
+        if M.of(line) <= columns then
+            lines[#lines + 1] = line
+        else
+            -- `left` is the first column, which ends at two or more spaces. If there is none or it is too wide, `left`
+            -- is just the indentation.
+            local left = line:match("^%s*%S.-%s%s+") or line:match("^%s*")
+            if M.of(left) > columns // 2 then left = line:match("^%s*") end
+            -- Without a first column, indent the continuation lines by 4 more spaces. However large the indent is,
+            -- leave at least 8 columns for the text.
+            local indent = left:find("%S") and M.of(left) or #left + 4
+            local rest = line:sub(#left + 1)
+            for i, part in ipairs(M.wrap(rest, math.max(8, columns - indent))) do
+                lines[#lines + 1] = (i == 1 and left or (" "):rep(indent)) .. part
+            end
+        end
+    end
+    return table.concat(lines, "\n")
 end
 
 --- Joins `parts` into lines of at most `width` columns, with the string `gap` between the parts of a line. The optional

@@ -75,7 +75,10 @@ function Session:drop_cached()
     self.cached = nil
 end
 
-local function print_over_line(text) program.note(program.erase_line() .. text) end
+local function print_over_line(text)
+    io.stderr:write(program.erase_line())
+    program.note(text)
+end
 
 --- Gives line_help the node's command definitions, and tells whether the node sent them.
 local function load_commands(session, is_patient)

@@ -1,10 +1,14 @@
 --- Completes a console line from candidates and local paths.
 local home_folder = require "console.prompt.home_folder"
 local line_help = require "console.prompt.line_help"
+local safe_text = require "base.safe_text"
+local text_width = require "console.output.text_width"
 
 local M = {}
 
 local LIST_MAX = 120
+
+local width_of = text_width.of
 
 ---@class TabAnswer
 ---@field from integer The offset of the word that is being typed.
@@ -48,8 +52,6 @@ local function path_completions(typed, path_from)
     return items[1] and { from = #typed - #name_prefix, items = items }
 end
 
-local function width_of(text) return utf8.len(text) or #text end
-
 --- Returns the longest common prefix of the candidates.
 local function common_prefix(items)
     local prefix = items[1].text
@@ -75,9 +77,7 @@ local function format_candidates(items, width)
     if has_help and #items <= 30 then
         for _, item in ipairs(items) do
             local line = item.text .. (" "):rep(longest - width_of(item.text)) .. "  " .. (item.help or "")
-            local cut = width_of(line) >= width and utf8.offset(line, width) -- Keep at most width - 1 characters.
-            if cut then line = line:sub(1, cut - 1) end
-            lines[#lines + 1] = (line:gsub("%f[%s]%s+$", ""))
+            lines[#lines + 1] = (text_width.cut(line, width - 1):gsub("%f[%s]%s+$", ""))
         end
         return table.concat(lines, "\n")
     end
@@ -105,7 +105,7 @@ end
 function M.tab(answer, typed, width)
     answer = path_completions(typed, answer.path_from) or answer
     local items = answer.items or {}
-    if #items == 0 then return "", answer.hint or "" end
+    if #items == 0 then return "", safe_text.lines(answer.hint or "") end
     local partial_word = typed:sub(answer.from + 1)
     if #items == 1 then
         local item = items[1]
@@ -114,7 +114,7 @@ function M.tab(answer, typed, width)
     local prefix = common_prefix(items)
     local extends_word = #prefix > #partial_word and prefix:sub(1, #partial_word) == partial_word
     if extends_word then return prefix:sub(#partial_word + 1), "" end
-    return "", format_candidates(items, tonumber(width))
+    return "", format_candidates(safe_text.value(items), tonumber(width))
 end
 
 return M

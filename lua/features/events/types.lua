@@ -13,7 +13,7 @@ object("Event", "An event.", {
     { "chart?", "string", "The ID of the event's seating chart." },
     { "ruleset?", "string|null", "The event's ruleset, or null for the policy's main rules." },
     { "currency?", "string|null", "The ISO 4217 code, or null if it is not set yet." },
-    { "attributes", "table<string, any>", "The JSON object that was stored with the event." },
+    { "attributes", "table<string, any>", "The JSON object that was stored with the event.", is_stored = true },
     { "starts_at?", "time", "The attribute `start`. Omitted if the event has no valid one." },
     { "time_zone?", "string", "The time zone of `starts_at`. Omitted if neither the event nor the venue has one." },
     { "utc_offset_ms?", "integer", "The offset of `time_zone` at `starts_at`. It is positive east of UTC." },

@@ -28,7 +28,7 @@ object("Job", "A durable job. Only `jobs show` returns its `key` and `data`.", {
     { "attempts", "integer", "The number of failures after which the job is dead." },
     { "error?", "string", "Why the last attempt failed." },
     { "key?", "string", "The deduplication key." },
-    { "data?", "any", "The job's data." },
+    { "data?", "any", "The job's data.", is_stored = true },
     INDEX,
 })
 

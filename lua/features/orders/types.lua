@@ -27,7 +27,7 @@ local USED = { "used_tickets?", "TakenTicket[]", "The tickets that the request h
 object("Order", "A hold or a booking.", {
     extends = "OrderSummary", keeps_order = true,
     CUSTOMER,
-    { "metadata?", "any", "The JSON object that was stored with the order, unchanged, or null." },
+    { "metadata?", "any", "The JSON object that was stored with the order, unchanged, or null.", is_stored = true },
     { "booked_at?", "time", "When the order was booked. For an order that version 0.1.0 changed last, it is the time "
         .. "of that change. An order cancelled before version 0.3.0 has it only if there was a refund." },
     { "paid?", "money", "The payments, less all refunds that are owed or made." },
@@ -39,8 +39,9 @@ object("Order", "A hold or a booking.", {
     { "refunds?", "Refund[]", "The refunds of a booking, one for each cancellation." },
     { "contact?", "OrderContact",
         "The buyer's contact details. For a guest of the shop, they are also in `metadata`." },
-    { "answers?", "any", "An object with the buyer's answers to questions about the whole order." },
-    { "ticket_answers?", "any[]", "An object with the answers for each ticket, in the order of `seats`." },
+    { "answers?", "any", "An object with the buyer's answers to questions about the whole order.", is_stored = true },
+    { "ticket_answers?", "any[]", "An object with the answers for each ticket, in the order of `seats`.",
+        is_stored = true },
     { "items?", "OrderItem[]", "What the order has besides its seats, if anything." },
     { "already?", "boolean", "True if the request changed nothing because the order was already in that state." },
     { "codes_applied?", "string[]", "The request's codes that had an effect, as they were typed. Only if the "

@@ -5,7 +5,7 @@ declare.section "Data of plugins"
 
 declare.object("PluginValue", "A key in a plugin's private key-value data. `plugin-get` also returns its value.", {
     { "key", "string", "The key." },
-    { "value?", "any", "The value that `plugin-get` found. It is absent if the key has none." },
+    { "value?", "any", "The value that `plugin-get` found. It is absent if the key has none.", is_stored = true },
     declare.INDEX,
 })
 

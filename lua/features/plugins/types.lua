@@ -55,8 +55,8 @@ object("PluginSettingField", "A plugin's setting, with the details for editing i
     { "choices?", "string[]", "The allowed values of a `choice`." },
     { "min?", "number", "The smallest value." },
     { "max?", "number", "The largest value." },
-    { "default?", "any", "The value that applies if none is set." },
-    { "value?", "any", "The value that was set." },
+    { "default?", "any", "The value that applies if none is set.", is_stored = true },
+    { "value?", "any", "The value that was set.", is_stored = true },
 })
 
 object("PluginRevision", "A stored revision of a plugin.", {

@@ -191,7 +191,7 @@ object("Latency", "Response times that were measured with probe requests.", {
 
 object("Value", "An entry of the policy's key-value store.", {
     { "key", "string", "The key." },
-    { "value?", "any", "The value. Omitted if the key was deleted." },
+    { "value?", "any", "The value. Omitted if the key was deleted.", is_stored = true },
     INDEX,
 })
 
@@ -204,8 +204,8 @@ object("PolicySetting", "A setting that the policy declares.", {
     { "choices?", "string[]", "The allowed values of a `choice`." },
     { "min?", "number", "The smallest value." },
     { "max?", "number", "The largest value." },
-    { "default?", "any", "The value that applies unless one is set." },
-    { "value?", "any", "The value that was set." },
+    { "default?", "any", "The value that applies unless one is set.", is_stored = true },
+    { "value?", "any", "The value that was set.", is_stored = true },
 })
 
 object("PolicySettings", "The settings of the active policy.", {

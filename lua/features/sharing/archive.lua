@@ -1,6 +1,7 @@
 --- Reads the files of a plugin or a policy from an archive, in memory. It raises a Problem for an archive that it
 --- cannot accept as a whole.
 local codecs = require "base.codecs"
+local safe_text = require "base.safe_text"
 local tar = require "base.tar"
 local zip = require "base.zip"
 
@@ -19,15 +20,9 @@ local function damaged()
     return fail("BADARG", "download or create it again", "the archive is damaged or incomplete")
 end
 
---- Makes somebody else's text safe for a terminal.
----@param text string
----@return string
-function M.printable(text)
-    text = text:gsub(utf8.len(text) and "\xc2[\x80-\x9f]" or "[\x80-\xff]", "?")
-    return (text:gsub("[\0-\8\11-\31\127]", "?"))
-end
+M.printable = safe_text.lines
 
-local function quoted(name) return "'" .. M.printable(name:sub(1, 100)):gsub("%c", "?") .. "'" end
+local function quoted(name) return "'" .. safe_text.line(name:sub(1, 100)) .. "'" end
 
 --- Raises TOOBIG if one of the limits is exceeded.
 ---@param count integer

@@ -11,7 +11,8 @@
 ---@field steps? Stepping How the steps of a write are joined.
 ---@field report? string The report command whose rows have this type.
 ---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
---- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix.
+--- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix. With
+--- `is_stored`, the field holds a user's own data, which the client shows in full.
 
 local M = {}
 

@@ -2,9 +2,7 @@
 local M = {}
 
 --- A policy or a plugin must not send escape sequences to the terminal.
----@param text string
----@return string
-function M.printable(text) return (text:gsub("[^\n%C]", "?")) end
+M.printable = require("base.safe_text").lines
 
 --- Returns the message and the hint for a report that must stop a deployment, or nil.
 ---@param report table The response of `policy rehearse` or `plugin rehearse`.

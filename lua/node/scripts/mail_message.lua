@@ -3,6 +3,7 @@
 local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local email = require "usher.email"
+local safe_text = require "base.safe_text"
 local url = require "usher.url"
 
 local M = {}
@@ -17,7 +18,7 @@ local ENCODED_WORD_BYTES = 39
 --- Returns text as one line of valid UTF-8. If the text is invalid UTF-8, each of its non-ASCII bytes becomes "?".
 local function single_line(text)
     text = text:gsub("%c+", " ")
-    return utf8.len(text) and text or (text:gsub("[\128-\255]", "?"))
+    return utf8.len(text) and safe_text.line(text, " ") or (text:gsub("[\128-\255]", "?"))
 end
 
 --- Encodes text for a mail header, as pieces of the form "=?UTF-8?B?BASE64?=". RFC 2047 calls them encoded words. Each

@@ -111,6 +111,17 @@ describe("a list", function()
         shows("this is less", "no-such-pager")
     end)
 
+    it("tells `less` that the text is UTF-8, and has colors if NO_COLOR is empty", function()
+        t = terminal.start({ shared.usher, "console" }, { dir = dir, env = { USHER_ADDR = c:addresses(),
+            XDG_STATE_HOME = dir, NO_COLOR = "", LESSCHARSET = "", PAGER = "echo in $LESSCHARSET" } })
+        t:wait "@default>"
+        t:line "events"
+        t:wait "shows all fields"
+        shared.has(t:screen(false, true), "\27[2m(")
+        t:line "('line\\n'):rep(99)"
+        t:wait "in utf-8"
+    end)
+
     it("keeps every column that a query or --columns names", function()
         open("console", 44)
         t:line "sql \"select order_id, '2080-06-21 19:30:00' as at, status, null as nix, 7 as due from orders limit 1\""

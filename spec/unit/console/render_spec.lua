@@ -190,6 +190,24 @@ describe("tables", function()
         assert.same({ 6, 6, 6, 6 }, columns)
     end)
 
+    it("give a column to each spacing vowel sign of Hindi, as wcwidth() does", function()
+        assert.same({ 4, 4 }, { width.of "सीता", width.of "हिंदी" })
+    end)
+
+    it("list taken seats in the order of their numbers", function()
+        assert.matches("\nC11 .*\nD4 .*\nD10 ", (draw { event = "1", counts = { free = 1 },
+            taken = { D10 = "held", D4 = "held", C11 = "held" } }))
+    end)
+
+    it("hide no field of an own command's object that only resembles a seat or counts", function()
+        assert.matches("free=3 vip=2 +allergy=nuts seat=A1",
+            (draw { { counted = { free = 3, vip = 2 }, guests = { { seat = "A1", allergy = "nuts" } } } }))
+    end)
+
+    it("keep an amount and its currency on one line", function()
+        assert.equal("  refund  of\n          12.00 EUR", width.wrap_lines("  refund  of 12.00 EUR", 20))
+    end)
+
     it("show nested lists, except seats, below the other fields", function()
         local text = draw({ order = "7H2K", seats = { { seat = "A1" }, { seat = "FLOOR", count = 2 } }, price = 900,
             rules = { { rule = "one", ok = true }, { rule = "two", ok = false } } }, { piped = true })

@@ -144,6 +144,42 @@ static int last_element(lua_State *L)
     return 2;
 }
 
+static int json_member(lua_State *L)
+{
+    struct span object = native_span(L, 1), member;
+    if (!json_find(object, luaL_checkstring(L, 2), &member)) {
+        return 0;
+    }
+    lua_pushinteger(L, member.data - object.data + 1);
+    lua_pushinteger(L, member.data - object.data + (lua_Integer)member.len);
+    return 2;
+}
+
+/* Returns the elements that remain in the struct json_scan that argument 1 points to. */
+static int push_elements(lua_State *L)
+{
+    struct json_scan *scan = lua_touserdata(L, 1);
+    struct span element;
+    lua_newtable(L);
+    for (lua_Integer i = 1; json_next_element(scan, &element); i++) {
+        lua_pushlstring(L, element.data, element.len);
+        lua_rawseti(L, -2, i);
+    }
+    return 1;
+}
+
+static int json_elements(lua_State *L)
+{
+    struct json_scan scan;
+    json_scan_init(&scan, native_span(L, 1));
+    bool is_list = json_next(&scan) == JSON_LIST;
+    lua_pushcfunction(L, push_elements);
+    lua_pushlightuserdata(L, &scan);
+    int status = is_list ? lua_pcall(L, 1, 1, 0) : LUA_OK;
+    json_scan_free(&scan);
+    return status == LUA_OK ? is_list : lua_error(L);
+}
+
 const luaL_Reg native_client_functions[] = {
     { "connect", connect_client },
     { "read_password", read_password },
@@ -154,6 +190,8 @@ const luaL_Reg native_client_functions[] = {
     { "trust_profile_later", trust_profile_later },
     { "address_with_scheme", address_with_scheme },
     { "last_element", last_element },
+    { "json_member", json_member },
+    { "json_elements", json_elements },
     { "random_id", random_id },
     { "hash64", hash_text },
     { "json_string", json_string },

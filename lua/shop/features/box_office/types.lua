@@ -52,7 +52,7 @@ object("CounterGood", "Something that a plugin offers at the counter.", {
 object("BasketLine", "A good in the option `--goods`.", {
     { "good", "string", "Its name, from `counter-goods`." },
     { "count?", "integer", "How many. The default is 1, which is also the most for a good with fields." },
-    { "values?", "table<string, any>", "The values of its fields." },
+    { "values?", "table<string, any>", "The values of its fields.", is_stored = true },
 })
 
 local ALREADY = { "already?", "boolean", "True if the request was a retry." }

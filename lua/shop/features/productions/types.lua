@@ -34,7 +34,7 @@ object("ProgrammeDate", "An event as the programme shows it.", {
     { "capacity", "integer", "The number of seats and standing places that are not blocked." },
     { "currency?", "string", "The ISO 4217 code." },
     PRICE_FROM, PRICE_TO, PICTURE,
-    { "attributes", "table<string, any>", "The JSON object that was stored with the event." },
+    { "attributes", "table<string, any>", "The JSON object that was stored with the event.", is_stored = true },
 })
 
 object("Programme", "One page of the programme.", {

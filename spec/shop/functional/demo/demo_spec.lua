@@ -63,6 +63,9 @@ describe("the binary in an empty directory", function()
         local _, _, warnings = process.run { "/bin/sh", "-c",
             "command -v groff >/dev/null && groff -man -Tutf8 -ww '" .. dir .. "/usher.1' >/dev/null" }
         assert.equal("", warnings)
+        local _, shown = process.run { "/bin/sh", "-c",
+            "command -v groff >/dev/null && groff -man -Tascii -P-cbou '" .. dir .. "/usher.1'" }
+        assert.is_nil(shown:match(("[^\n]"):rep(81)))
     end)
 
     it("defaults to a profile of three nodes on localhost", function()
