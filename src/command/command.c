@@ -478,6 +478,9 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     if (a->selects != SELECTS_UNDECLARED) {
         json_field_bool(out, "selects", a->selects == SELECTS_YES);
     }
+    if (a->empty_is_all) {
+        json_field_bool(out, "empty_is_all", true);
+    }
     if (a->superseded != NULL) {
         json_field_string(out, "superseded", span_of(a->superseded));
     }

@@ -81,6 +81,8 @@ struct arg_def {
      * ID of a deleted order that has ledger entries. */
     bool or_text;
     bool optional;
+    /* A named empty list counts as omitted, and so means "all". That form is superseded. */
+    bool empty_is_all;
     bool secret;   /* The value is masked wherever requests are shown (command_secret.h). */
     bool personal; /* It is about a person, which also makes it secret. */
     /* Whether omitting it widens what the command lists or changes. */

@@ -83,10 +83,12 @@ static bool has_complete_function(lua_State *L, int t, const char *error_start)
  * position of the argument's type in that table. */
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
-    static const char *const keys[] = { "help",     "default", "meta",       "many",
-                                        "pairs",    "or_text", "optional",   "choices",
-                                        "complete", "secret",  "runs",       "means",
-                                        "personal", "selects", "superseded", NULL };
+    /* Only lua/engine/wrappers.lua reads `since`. */
+    static const char *const keys[] = { "help",         "default", "meta",       "many",
+                                        "pairs",        "or_text", "optional",   "choices",
+                                        "complete",     "secret",  "runs",       "means",
+                                        "personal",     "selects", "superseded", "since",
+                                        "empty_is_all", NULL };
     char what[ID_BYTES_MAX + 16]; /* The start of each error message. */
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
     static const char *const limits[] = { "min", "max", "bounds", NULL };
@@ -108,6 +110,7 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
     arg->meta = declared_text(L, t, "meta");
     arg->means = declared_text(L, t, "means");
     arg->many = fields_flag(L, t, "many");
+    arg->empty_is_all = fields_flag(L, t, "empty_is_all");
     arg->pairs = fields_flag(L, t, "pairs");
     arg->or_text = fields_flag(L, t, "or_text");
     arg->personal = fields_flag(L, t, "personal");

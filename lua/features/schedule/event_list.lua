@@ -1,4 +1,5 @@
 --- Implements the command `events`.
+local days = require "base.days"
 local helpers = require "engine.order_helpers"
 
 local M = {}
@@ -25,7 +26,7 @@ local function filter_of(tx, req)
     if tx.user and tx.user.guest then return { status = "open", ends_after = tx.now } end
     if req.from and req.to and req.to <= req.from then
         deny { code = "BADARG", message = "--to must be later than --from",
-            hint = "--to is not included, so give the next day to list one day" }
+            hint = "--to is not included, so use --day to list one day" }
     end
     -- Events without a start come last, so any `to` keeps them out of a period.
     local filter = { from = req.from, to = req.to or req.from and math.maxinteger, status = req.status,
@@ -49,6 +50,7 @@ end
 ---@param req table
 ---@return table
 function M.page(tx, req)
+    days.resolve(tx, req)
     local limit, filter = req.limit or helpers.LIST_MAX, filter_of(tx, req)
     if limit < 1 or limit > helpers.LIST_MAX then
         deny { code = "BADARG", message = ("--limit must be between 1 and %d"):format(helpers.LIST_MAX) }

@@ -20,6 +20,8 @@ return {
     percent = { help = "a percentage", examples = { "19", "7.5", "0" } },
     zone = { help = "a time zone", examples = { "UTC", "Europe/Berlin" } },
     day = { help = "a day, as YYYY-MM-DD" },
+    relative_day = { help = "a date, or a day such as `today`", narrows = "day",
+        values = kinds.fixed(table.unpack(require("base.days").WORDS)) },
     month = { help = "a month, as YYYY-MM" },
     time = { help = "a date and a time of day" },
     any = { help = "any JSON value", shape = "any", examples = { "1", '{"a":1}' } },

@@ -9,6 +9,11 @@ alias("AccessLevel", "'public'|'client'|'operator'|'admin'",
     "An access level. Each level includes the permissions of the lower levels.")
 alias("StaffRole", "'door'|'cashier'|'manager'", "A staff role. Higher roles include the lower ones.")
 
+object("DayPeriod", "A day in the venue's time zone.", {
+    { "from", "time", "When it begins." },
+    { "to", "time", "When the next day begins." },
+})
+
 object("User", "The user of a connection.", {
     { "name", "string", "The user's name. It is empty without authentication." },
     { "access", "AccessLevel", "The user's access level. For a staff role, it is the nearest level." },

@@ -28,7 +28,7 @@ local STREAM, MAP_STREAM = declare.STREAM, declare.MAP_STREAM
 ---@type ApiRoute[]
 local routes = {
     { "GET", "/v1/events", "getEvents", summary = "List the events", response = "Events",
-        command = "events", arguments = "from to upcoming status where limit after" .. READ,
+        command = "events", arguments = "day from to upcoming status where limit after" .. READ,
         cached = true, paged = true },
     { "GET", "/v1/events/{event}", "getEvent", summary = "Get an event", response = "Event",
         command = "event", arguments = READ, cached = true },

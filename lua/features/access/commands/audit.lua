@@ -1,5 +1,6 @@
 --- The command `audit`, which reads the audit trail.
 local audit = require "features.access.audit"
+local days = require "base.days"
 local event_features = require "engine.event_features"
 local helpers = require "engine.order_helpers"
 
@@ -41,6 +42,7 @@ local function list(tx, req)
     elseif req.after and not audit.is_cursor(req.after) then
         deny { code = "BADARG", message = "--after must be the cursor from the previous page" }
     end
+    days.resolve(tx, req)
     local entries, cursor = audit.page(tx, req)
     for i, entry in ipairs(entries) do entries[i] = with_title(tx, entry) end
     return helpers.list(entries, cursor ~= nil, cursor and next_command(req, cursor))
@@ -57,12 +59,13 @@ return {
             the latest 50,000 entries of each kind.]],
         options = {
             { "kind", "one_of", selects = true, choices = audit.KINDS, help = "only this kind of change" },
+            days.OPTION,
             { "from", "time", selects = true, help = "only changes at or after this time" },
             { "to", "time", selects = true, help = "only changes before this time" },
             { "limit", "int", default = "50", help = "the number of entries in a page, at most 200" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue the list after this cursor" },
         },
-        errors = { BADARG = "`--limit` or `--after` is invalid." },
+        errors = { BADARG = "`--day`, `--limit` or `--after` is invalid." },
         run = list,
     },
 }

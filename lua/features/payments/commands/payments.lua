@@ -1,4 +1,5 @@
 --- The commands that record and list payments and refunds: pay, refund and ledger.
+local days = require "base.days"
 local helpers = require "engine.order_helpers"
 local holders = require "features.payments.holders"
 local order_features = require "engine.order_features"
@@ -102,6 +103,7 @@ end
 
 --- Implements `ledger`, which returns an order's entries or, for operators, one page of all entries.
 local function ledger(tx, req)
+    days.resolve(tx, req)
     if req.order then
         if req.from or req.to or req.after or req.limit then
             deny { code = "BADARG", message = "an order's entries cannot be filtered or paged",
@@ -211,6 +213,7 @@ return {
         args = { { "order", "string", selects = true, means = "order", optional = true, meta = "ORDER",
             help = "the order's ID" } },
         options = {
+            days.OPTION,
             { "from", "time", selects = true, meta = "TIME", help = "only entries at or after this time" },
             { "to", "time", selects = true, meta = "TIME", help = "only entries before this time" },
             { "owed", "bool", help = "only the newest entry of each order, or payment of ORDER, with a refund owed" },

@@ -513,6 +513,7 @@ return {
             The events are in the order of their creation. With a filter, they are in the order of their start times,
             and those without a start come last. A guest gets the open events that have not ended.]],
         options = {
+            require("base.days").OPTION,
             { "from", "time", selects = true, meta = "TIME", help = "only events that start at or after this time" },
             { "to", "time", selects = true, meta = "TIME", help = "only events that start before this time" },
             { "upcoming", "bool", help = "only events that have not ended" },

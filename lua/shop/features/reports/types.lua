@@ -157,15 +157,15 @@ object("SalesCurve", "How a production has sold.", {
 -- These keep the parameters with which they were released. Later reports need no entry; see `report_route`.
 local ROUTES = {
     { "GET", "/v1/reports/takings.csv", "getTakingsCsv", summary = "Download the takings for a spreadsheet",
-        media = "text/csv", command = "takings", arguments = "from to zone by event user method" },
+        media = "text/csv", command = "takings", arguments = "day from to zone by event user method" },
     { "GET", "/v1/reports/sales.csv", "getSalesCsv", summary = "Download the sales for a spreadsheet",
-        media = "text/csv", command = "sales", arguments = "from to zone by event user" },
+        media = "text/csv", command = "sales", arguments = "day from to zone by event user" },
     { "GET", "/v1/reports/tax.csv", "getTaxCsv", summary = "Download the taxes for a spreadsheet",
-        media = "text/csv", command = "tax", arguments = "from to zone by event user" },
+        media = "text/csv", command = "tax", arguments = "day from to zone by event user" },
     { "GET", "/v1/reports/journal.csv", "getJournalCsv", summary = "Download the journal for a spreadsheet",
-        media = "text/csv", command = "journal", arguments = "from to zone order" },
+        media = "text/csv", command = "journal", arguments = "day from to zone order" },
     { "GET", "/v1/reports/liabilities.csv", "getLiabilitiesCsv", summary = "Download the liabilities for a spreadsheet",
-        media = "text/csv", command = "liabilities", arguments = "on zone" },
+        media = "text/csv", command = "liabilities", arguments = "day on zone" },
 }
 
 --- Returns the route that downloads a report, unless ROUTES has it or the command is no report. A report is a

@@ -128,7 +128,7 @@ end)
 describe("close-till", function()
     it("keeps every count, and rejects impossible ones", function()
         local h = house { "A: ." }
-        for _, rest in ipairs { "2025-02-30 1 EUR", "today 1 EUR", "2999-01-01 1 EUR", "2025-05-01 1 euro" } do
+        for _, rest in ipairs { "2025-02-30 1 EUR", "soon 1 EUR", "2999-01-01 1 EUR", "2025-05-01 1 euro" } do
             h:refuses("close-till " .. rest, { code = "BADARG" })
         end
         h:grants "close-till 2025-05-01 100 EUR"

@@ -47,7 +47,7 @@ describe("the parser", function()
         local TEXTS = { "a", "a b", "-1", "a=b", "--no-such-option", "ö\n" }
         local function sample(argument)
             if argument.choices then return argument.choices[math.random(#argument.choices)] end
-            if argument.type == "int" or argument.type == "number" then return math.random(1, 9) end
+            if ({ int = true, number = true, money = true })[argument.type] then return math.random(1, 9) end
             return argument.type == "bool" or TEXTS[math.random(argument.flag and #TEXTS or 2)]
         end
         for _, form in ipairs(program.join(subcommands.forms(), words.all(true))) do

@@ -1,6 +1,7 @@
 --- The command `explain-times`, with which a terminal tells its user how a time without a zone was read, and of a
 --- deadline that is probably mistyped.
 local node = ...
+local days = node.require "base.days"
 local feature_files = node.require "base.feature_files"
 local request_words = node.require "base.request_words"
 local time_zone = node.require "base.time_zone"
@@ -43,12 +44,14 @@ local function times_of(name)
 end
 
 --- Returns a note if `text` is a time without a zone that the clocks in `zone` show differently, and otherwise nil.
-local function note_for(text, zone)
+local function note_for(text, zone, has_day)
     local time = type(text) == "string" and time_zone.resolve(text)
     if not time or not time.is_local or time_zone.offset(zone, time.ms // 1000) == 0 then return nil end
     local at_venue = date(time.ms, zone)
-    return ("%s was read as UTC, which is %s %s in %s; for the venue's time, write '%s %s'"):format(text,
-        at_venue.date, at_venue.time:sub(1, #"HH:MM"), zone, text, zone)
+    local advice = ("for the venue's time, write '%s %s'"):format(text, zone)
+    if has_day and days.is_day(text) then advice = ("%s, or for that whole day, --day %s"):format(advice, text) end
+    return ("%s was read as UTC, which is %s %s in %s; %s"):format(text, at_venue.date, at_venue.time:sub(1, #"HH:MM"),
+        zone, advice)
 end
 
 --- Returns a note if the deadline `text` is after the start of an event of `places`. A festival may want that.
@@ -77,16 +80,21 @@ local function run(_, req)
     for _, word in ipairs(words) do
         if type(word) ~= "string" then return nil, "words: must be a JSON list of strings", "BADARG" end
     end
-    local zone = ((node.config().web or {}).shop or {}).time_zone
+    local zone = days.venue_zone(node)
+    if req.day then
+        local from, to = days.period(req, zone, now())
+        return { from = from, to = to }
+    end
     local definition = words[1] and node.command(words[1])
     if not definition then return notes end
     local times = times_of(definition.name)
     local values, others = request_words.values(definition, words), times.arguments or {}
+    local has_day = request_words.arguments_of(definition)["--day"] ~= nil
     for _, value in ipairs(values) do
         local argument = value.argument or {}
         local find_times = argument.type == "time" and itself or others[argument.name]
         for _, text in ipairs(zone and find_times and find_times(value.text, values[1].text) or {}) do
-            notes[#notes + 1] = note_for(text, zone)
+            notes[#notes + 1] = note_for(text, zone, has_day and argument.type == "time")
         end
         local places_of = argument.name == "until" and argument.type == "time" and times.held_places
         if places_of then notes[#notes + 1] = late_note(value.text, places_of(first_positional(values))) end
@@ -96,7 +104,7 @@ end
 
 return command {
     name = "explain-times", kind = "node", group = "session", access = "client", staff_role = "door",
-    since = "0.4.0", response = "string[]", audience = "usher",
+    since = "0.4.0", response = "string[]|DayPeriod", audience = "usher",
     summary = "Say how the times of a request are read",
     example = [=[explain-times '["ledger","--from","2026-05-01 10:00"]']=],
     description = [[Returns a note for each time in a request that has no zone and is read as UTC, unless the clocks of
@@ -104,6 +112,8 @@ return command {
         event's start. It does not run the request. The command line and the console print these notes.]],
     args = { { "words", "json", means = "internal", secret = true,
         help = "a JSON list of the command's name and its arguments" } },
-    errors = { BADARG = "The argument is not a list of strings." },
+    options = { { "day", "string", selects = false, means = "relative_day", meta = "DAY",
+        help = "instead, return when this day begins and ends at the venue" } },
+    errors = { BADARG = "The argument is not a list of strings, or the day is invalid." },
     run = run,
 }

@@ -1,5 +1,6 @@
 --- The command `timeline`, and the download of an earlier state for `scratch`.
 local node = ...
+local days = node.require "base.days"
 local reject = node.require("base.errors").reject
 
 local COLUMNS = { "index", "time", "user", "command", "run", "policy", "change", "debug" }
@@ -51,6 +52,10 @@ local function next_page(req, cursor)
 end
 
 local function timeline(_, req)
+    if req.day then
+        local from, to = days.period(req, days.venue_zone(node), now(), "since", "until")
+        req.since, req["until"] = from, to - 1
+    end
     local query = query_of(req)
     for _, name in ipairs { "log", query.kind == "key" and "get" or "orders" } do
         if not node.may(name) then reject("NOPERM", ("this timeline needs the right to run `%s`"):format(name)) end
@@ -93,6 +98,7 @@ return {
             { "seat", "string", selects = true, means = "timeline_seat", optional = true, help = "the seat or area" },
         },
         options = {
+            days.OPTION,
             { "since", "time", selects = true, help = "begin with the state at this time" },
             { "until", "time", selects = true, help = "leave out later changes" },
             { "limit", "int", meta = "N", help = "end the page after about this many changes; defaults to 1000" },

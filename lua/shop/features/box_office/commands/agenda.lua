@@ -1,4 +1,5 @@
 --- The command `agenda`, which lists events by their start time for the box office.
+local days = require "base.days"
 local helpers = require "engine.order_helpers"
 local titles = require "features.productions.titles"
 
@@ -28,11 +29,14 @@ local function agenda(tx, req)
     end
     for _, id in ipairs(req.events) do events[#events + 1] = tx:event(id) end
     if #req.events > 0 then return { events = events } end
+    days.resolve(tx, req)
+    local from, to = req.from, req.to
+    if to and req.backwards then from, to = to, from end
     local has_title, where
     if req.title then has_title, where = titles.search(tx, req.title) end
     -- If the request has a filter, read LIST_MAX events, because the filter may discard many. Otherwise read one more
     -- event than the page holds, to find out whether another page follows.
-    local candidates = tx:events_by_start { from = req.from, after = req.after, backwards = req.backwards,
+    local candidates = tx:events_by_start { from = from, to = to, after = req.after, backwards = req.backwards,
         where = req.like and shared_attribute(req.like) or where,
         limit = (req.title or req.like) and helpers.LIST_MAX or math.min(limit + 1, helpers.LIST_MAX) }
     for i, event in ipairs(candidates) do
@@ -58,6 +62,7 @@ return command {
     args = { { "events", "string", selects = true, means = "event", many = true, optional = true, meta = "EVENT",
         help = "only these events, as far as they exist" } },
     options = {
+        days.OPTION,
         { "from", "time", selects = true, meta = "TIME", help = "begin at this start time" },
         { "backwards", "bool", help = "list the events before `--from`, latest first" },
         { "title", "string", selects = true, means = "text", meta = "TEXT",
@@ -67,6 +72,7 @@ return command {
         { "limit", "int", help = "the maximum number of events, from 1 to 1000; defaults to 30" },
         { "after", "event", meta = "EVENT", help = "the `after` of the previous response" },
     },
-    errors = { BADARG = "`--limit` is out of range.", NOTFOUND = "The event of `--like` or `--after` does not exist." },
+    errors = { BADARG = "`--day` or `--limit` is invalid.",
+        NOTFOUND = "The event of `--like` or `--after` does not exist." },
     run = agenda,
 }

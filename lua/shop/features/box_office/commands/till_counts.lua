@@ -1,26 +1,24 @@
 --- The counts of the till: close-till and till-counts. The key \1till/DAY has a day's counts. They do not include the
 --- expected amount, which `tills` takes from the ledger so that no cashier can choose it.
+local days = require "base.days"
 local stored = require "features.box_office.stored"
+local time_zone = require "base.time_zone"
 
 local COUNTS_MAX = 200
 local ZONE_AHEAD_MS = 14 * 3600000 -- No time zone's day starts earlier than this before UTC's.
 
-local function start_of(day)
-    local ok, ms = pcall(require("usher.time").ms, day .. "T00:00:00Z")
-    if not (day:find "^%d%d%d%d%-%d%d%-%d%d$" and ok and ms) then
-        deny { code = "BADARG", message = "the day must be a date such as 2026-05-01" }
-    end
-    return ms
-end
+local function day_of(tx, req) return days.need("day", req.day, time_zone.venue(), tx.now) end
 
 local function counts_of(tx, req)
-    start_of(req.day)
-    return { day = req.day, counts = json.list(tx:get(stored.till.prefix .. req.day) or {}) }
+    local date = days.date(day_of(tx, req))
+    return { day = date, counts = json.list(tx:get(stored.till.prefix .. date) or {}) }
 end
 
 local function close_till(tx, req)
     local response, float = counts_of(tx, req), req.float or 0
-    if start_of(req.day) > tx.now + ZONE_AHEAD_MS then deny { code = "BADARG", message = "this day has not begun" } end
+    if days.start_ms(day_of(tx, req)) > tx.now + ZONE_AHEAD_MS or req.day == "tomorrow" then
+        deny { code = "BADARG", message = "this day has not begun" }
+    end
     if req.counted < 0 or float < 0 then deny { code = "BADARG", message = "an amount must not be negative" } end
     if not req.currency:find "^%u%u%u$" then
         deny { code = "BADARG", message = "the currency must be a code such as EUR" }
@@ -33,11 +31,11 @@ local function close_till(tx, req)
     end
     table.insert(response.counts, { at = tx.now, user = tx.user.name, own = req.own or false, float = float,
         counted = req.counted, currency = req.currency })
-    tx:set(stored.till.prefix .. req.day, response.counts)
+    tx:set(stored.till.prefix .. response.day, response.counts)
     return response
 end
 
-local DAY = { "day", "string", means = "day", help = "the day of the takings, such as 2026-05-01" }
+local DAY = { "day", "string", means = "day", help = "the day of the takings, such as 2026-05-01 or `today`" }
 
 return {
     command {

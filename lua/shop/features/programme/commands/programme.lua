@@ -1,7 +1,6 @@
 --- The commands that list upcoming performances and productions: programme, productions and production.
 local budget = require "engine.budget"
 local calendar = require "base.calendar"
-local date_patterns = require "features.productions.date_patterns"
 local pictures = require "features.productions.pictures"
 local productions = require "features.productions.productions"
 local programme = require "features.programme.programme"
@@ -26,9 +25,13 @@ local function local_day(event)
 end
 
 --- Returns the first and last day that --day or --month selects, as days since 1970. Returns nil without these options.
-local function selected_days(req)
-    if req.day and req.month then deny { code = "BADARG", message = "--day and --month cannot be combined" } end
-    if req.day then return date_patterns.day("--day", req.day), date_patterns.day("--day", req.day) end
+local function selected_days(tx, req)
+    if req.day then
+        local days = require "base.days"
+        days.check_alone(req, "month")
+        local day = days.need("--day", req.day, require("base.time_zone").venue(), tx.now)
+        return day, day
+    end
     if not req.month then return nil end
     local seconds = #req.month == #"YYYY-MM" and calendar.parse(req.month .. "-01")
     if not seconds then deny { code = "BADARG", message = "--month: expected a month such as 2027-03" } end
@@ -159,12 +162,12 @@ local function list_dates(tx, req)
     local function iterate(filter)
         return production_dates and each_date(production_dates, filter) or each_event(tx, filter)
     end
-    local first_day, last_day = selected_days(req)
+    local first_day, last_day = selected_days(tx, req)
     local ends_after = not req.past and tx.now or nil
     local dates, last_examined = json.list {}, nil
     local response = { dates = dates, days = req.by_day and days_of(tx, iterate { ends_after = tx.now }) or nil }
     if response.days and response.days[1] and not first_day then
-        first_day, last_day = selected_days { day = response.days[1] }
+        first_day, last_day = selected_days(tx, { day = response.days[1] })
     end
     -- Start one day early, because a day can begin earlier in an event's time zone than in UTC.
     local from = first_day and (first_day - 1) * DAY_MS
@@ -247,7 +250,8 @@ return {
             production.]],
         options = {
             { "month", "string", selects = true, means = "month", meta = "YYYY-MM", help = "only dates in this month" },
-            { "day", "string", selects = true, means = "day", meta = "YYYY-MM-DD", help = "only dates on this day" },
+            { "day", "string", selects = true, means = "relative_day", meta = "DAY",
+                help = "only dates on this day: a date, `today`, `tomorrow` or `yesterday`" },
             { "production", "string", selects = true, means = "production", meta = "ID",
                 help = "only the dates of this production" },
             { "event", "event", selects = true, meta = "EVENT",

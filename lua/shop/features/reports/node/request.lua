@@ -1,5 +1,6 @@
 --- What the report commands share: their time zone and period, the wait for the ledger, and paging.
 -- luacheck: read globals usher date time now
+local days = require "base.days"
 local ledger = require "features.payments.node.ledger"
 local reject = require("base.errors").reject
 
@@ -8,6 +9,7 @@ local M = {}
 local DAY_MS = 86400000
 local DAYS_MAX = 36600 -- The longest period that can be grouped by day, about a century.
 
+M.DAY = days.OPTION
 M.FROM = { "from", "string", selects = true, means = "day", meta = "DAY",
     help = "the first day, such as 2026-05-01, `yesterday` or `today` (the "
     .. "default), or a time such as '2026-05-01 18:00'" }
@@ -21,9 +23,7 @@ M.NOTREADY, M.await_ledger = ledger.NOTREADY, ledger.await
 
 --- Returns the time zone of a report. The request's zone is preferred, then the shop's zone, then UTC.
 function M.zone(node, req)
-    local web = node.config().web
-    local shop_zone = web and web.shop and web.shop.time_zone
-    local zone = req.zone or shop_zone or "UTC"
+    local zone = req.zone or days.venue_zone(node) or "UTC"
     if not pcall(date, 0, zone) then
         reject("BADARG", ("'%s' is not a known time zone"):format(zone), "use a name such as Europe/Berlin")
     end
@@ -33,31 +33,13 @@ end
 --- Returns the number of the local day that contains a moment. Day 0 is 1970-01-01.
 local function day_at(ms, zone) return time(date(ms, zone).date .. " 00:00") // DAY_MS end
 
---- Returns the time in milliseconds at which a day starts in the time zone `zone`. `day` counts days since 1970. A day
---- does not always start at midnight, because daylight saving skips midnight in some zones.
-local function start_of_day(day, zone)
-    -- Try midnight, and then every quarter of an hour. `time` raises an error for a local time that does not exist.
-    for skipped_ms = 0, DAY_MS, 15 * 60000 do
-        local exists, ms = pcall(time, date(day * DAY_MS + skipped_ms), zone)
-        if exists then return ms end
-    end
-    error(("%s has no day %s"):format(zone, date(day * DAY_MS).date))
-end
-
---- Parses the value of --from or --to, and returns a start and an end timestamp. For a date, "today" or "yesterday",
+--- Parses the value of --from or --to, and returns a start and an end timestamp. For a day,
 --- they span that whole day in `zone`. For a date with a time of day, both timestamps are that moment.
 ---@return integer first_ms The start, which is included.
 ---@return integer end_ms The end, which is excluded.
 function M.bound(option, text, zone)
-    local days_from_today = ({ today = 0, yesterday = -1 })[text]
-    local day -- The number of days since 1970, or nil if `text` does not name a whole day.
-    if days_from_today then
-        day = days_from_today + day_at(now(), zone)
-    elseif text:find "^%d%d%d%d%-%d%d%-%d%d$" then
-        local valid, ms = pcall(time, text .. " 00:00")
-        day = valid and ms // DAY_MS or nil
-    end
-    if day then return start_of_day(day, zone), start_of_day(day + 1, zone) end
+    local day = days.parse(text, zone, now())
+    if day then return days.start_ms(day, zone), days.start_ms(day + 1, zone) end
     local has_zone = text:find "[%a%]]$" or text:find ":.*[+-]" -- It ends in a zone name or Z, or has an offset.
     local default_zone = not has_zone and zone or nil
     local valid, ms = pcall(time, text, default_zone)
@@ -72,8 +54,12 @@ end
 --- it contains `day` or `month`, each day or month is one interval. Otherwise the whole period is one interval. Returns
 --- the timestamps that delimit the intervals, and the first local day of each interval, such as "2026-05-01".
 function M.intervals(req, zone, by)
-    local from = M.bound("from", req.from or "today", zone)
-    local _, to = M.bound("to", req.to or "today", zone)
+    local from, to
+    if req.day then
+        from, to = days.period(req, zone, now())
+    else
+        from, to = M.bound("from", req.from or "today", zone), select(2, M.bound("to", req.to or "today", zone))
+    end
     if to <= from then reject("BADARG", "the period must end after it starts", "give both --from and --to") end
     local first_day, last_day = day_at(from, zone), day_at(to - 1, zone)
     -- For a single interval, treat the period as one day. The loop below then adds no further intervals.
@@ -82,14 +68,16 @@ function M.intervals(req, zone, by)
         reject("BADARG", ("a report by day or month can cover at most %d days"):format(DAYS_MAX),
             "leave out `day` and `month` in --by")
     end
-    local bounds, days = { from }, { date(first_day * DAY_MS).date }
+    local bounds, dates = { from }, { date(first_day * DAY_MS).date }
     for day = first_day + 1, last_day do
         local text = date(day * DAY_MS).date
         -- A report by day starts a new interval every day. A report by month starts one on the first of each month.
-        if by.day or text:find "%-01$" then bounds[#bounds + 1], days[#days + 1] = start_of_day(day, zone), text end
+        if by.day or text:find "%-01$" then
+            bounds[#bounds + 1], dates[#dates + 1] = days.start_ms(day, zone), text
+        end
     end
     bounds[#bounds + 1] = to
-    return bounds, days
+    return bounds, dates
 end
 
 --- Calls `node.totals`, and ends the command if that fails. `query.by` and `query.only` are optional.
@@ -108,8 +96,8 @@ end
 function M.more(name, req, after)
     local words = { name, req.titles and "--titles" or nil }
     words[#words + 1] = req.totals and "--totals" or nil
-    for _, option in ipairs { "from", "to", "zone", "by", "production", "event", "recorded-by", "user", "method",
-        "order", "limit" } do
+    for _, option in ipairs { "day", "from", "to", "zone", "by", "production", "event", "recorded-by", "user",
+        "method", "order", "limit" } do
         local value = req[option:gsub("-", "_")]
         if type(value) == "string" then value = ('"%s"'):format(value:gsub('["\\]', "\\%0")) end
         if value then words[#words + 1] = ("--%s %s"):format(option, value) end

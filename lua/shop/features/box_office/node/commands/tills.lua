@@ -1,6 +1,7 @@
 --- The command `tills`, which compares the counts of the till with the ledger.
 local node = ...
 
+local days = node.require "base.days"
 local reject = node.require("base.errors").reject
 local request = node.require "features.reports.node.request"
 
@@ -17,7 +18,8 @@ end
 local function tills(_, req)
     local zone = request.zone(node, req)
     request.await_ledger()
-    local found, message, code, hint = usher.call("usher:till-counts", { req.day or date(now(), zone).date })
+    local day = days.date(days.need("day", req.day or "today", zone, now()))
+    local found, message, code, hint = usher.call("usher:till-counts", { day })
     if not found then return reject(code or "BADARG", tostring(message), hint) end
     local from, to = request.bound("day", found.day, zone)
     local rows = json.list()
@@ -37,8 +39,8 @@ return {
         example = "tills 2025-05-01",
         description = [[Compares each count of `close-till` with its float and with the cash that was received and
             refunded on that day before the count.]],
-        args = { { "day", "string", selects = true, means = "day", optional = true,
-            help = "a day such as 2026-05-01; the default is today" } },
+        args = { { "day", "string", selects = true, means = "relative_day", optional = true,
+            help = "a day such as 2026-05-01 or `yesterday`; the default is `today`" } },
         options = { request.ZONE },
         errors = { BADARG = "The day or the time zone is invalid.", NOTREADY = request.NOTREADY },
         run = tills,

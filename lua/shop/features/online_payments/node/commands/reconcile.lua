@@ -1,5 +1,6 @@
 --- The command `reconcile`, which makes each payment plugin compare the ledger with its provider's records.
 local node = ...
+local days = node.require "base.days"
 local lost_payments = node.require "features.online_payments.node.lost_payments"
 local money = node.require "usher.money"
 local rollback = node.require "features.backups.node.rollback"
@@ -89,7 +90,10 @@ local function reconcile(ctx, req)
     if req.dry_run and (req.record or req.refund) then
         return nil, "--record and --refund have no dry run", "BADARG", "leave them out to see the differences"
     end
-    if req.refund and req.to then return nil, "--refund covers the time until now", "BADARG", "leave out --to" end
+    req.from, req.to = days.period(req, days.venue_zone(node), now())
+    if req.refund and req.to then
+        return nil, "--refund covers the time until now", "BADARG", req.day and "leave out --day" or "leave out --to"
+    end
     local copy = req.refund and node.require("features.backups.node.standing").await(node)
     if copy then return nil, copy.message, copy.code, copy.hint end
     if req.refund and select(3, node.jobs()) then
@@ -132,6 +136,7 @@ return {
         args = { { "provider", "string", selects = true, means = "provider", optional = true,
             help = "the provider's plugin; defaults to all of them" } },
         options = {
+            days.OPTION,
             { "from", "time", selects = true, meta = "TIME",
                 help = "the start of the period; defaults to 30 days before its end" },
             { "to", "time", selects = true, meta = "TIME", help = "the end of the period; defaults to now" },

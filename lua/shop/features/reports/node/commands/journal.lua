@@ -219,7 +219,9 @@ end
 ---@return JournalSelection
 local function selection_of(req)
     local zone = request.zone(node, req)
-    local bounds = request.intervals({ from = req.from or req.order and "1970-01-01", to = req.to }, zone, {})
+    local period = { day = req.day, from = req.from, to = req.to }
+    if req.order and not (req.day or req.from) then period.from = "1970-01-01" end
+    local bounds = request.intervals(period, zone, {})
     request.check_csv(req)
     request.await_ledger()
     return { zone = zone, bounds = bounds, numbers = req.order and entries_of(req.order),
@@ -247,7 +249,7 @@ return {
             out. A sale from before version 0.4.0 has no lines, and is listed as one row with its total. With `--csv`,
             the rows have further columns, including each tax.]],
         options = {
-            request.FROM, request.TO, request.ZONE, ORDER,
+            request.DAY, request.FROM, request.TO, request.ZONE, ORDER,
             { "limit", "int", meta = "N", help = "the maximum number of rows, from 1 to 1000; defaults to 100" },
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier page" },
             request.CSV,
@@ -268,7 +270,7 @@ return {
         example = "journal-csv --from 2026-05-01 --to 2026-05-31",
         description = [[Returns about 5,000 rows of the file of `journal --csv`. Repeat the command with the response's
             `after`, and join the lines. The file ends where the ledger ended at the first call.]],
-        options = { request.FROM, request.TO, request.ZONE, ORDER,
+        options = { request.DAY, request.FROM, request.TO, request.ZONE, ORDER,
             { "after", "string", means = "cursor", meta = "CURSOR", help = "continue after an earlier part" } },
         errors = {
             BADARG = "The period, the time zone or the cursor is invalid.",

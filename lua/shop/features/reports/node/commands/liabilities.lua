@@ -30,8 +30,10 @@ end
 
 local function liabilities(_, req)
     local zone = request.zone(node, req)
-    local start, at = request.bound("on", req.on or "today", zone)
-    if start > now() then reject("BADARG", "--on must not be in the future") end
+    node.require("base.days").check_alone(req, "on")
+    local option = req.on and "on" or "day"
+    local start, at = request.bound(option, req[option] or "today", zone)
+    if start > now() then reject("BADARG", ("--%s must not be in the future"):format(option)) end
     request.await_ledger()
     local by_currency, currencies = {}, {}
     local function row_for(currency)
@@ -69,14 +71,16 @@ return {
         staff_role = "manager",
         since = "0.4.0", response = "Liabilities[]|string", in_dry_run = "run",
         summary = "Report the unspent gift cards and the refunds that are owed",
-        example = "liabilities --on 2025-12-31",
+        example = "liabilities --day 2025-12-31",
         description = [[Shows what the venue owed its customers at the end of a day, separately for each currency: what
             was left on gift cards that had not expired, and the refunds that had not yet been made. `codes --as-of`
             lists the cards.]],
         options = {
-            { "on", "string", selects = true, means = "day", meta = "DAY",
+            { "day", "string", selects = true, means = "relative_day", meta = "DAY",
                 help = "the day, such as 2026-05-01, `yesterday` or `today` (the default), "
                 .. "or a time such as '2026-05-01 18:00'" },
+            { "on", "string", selects = true, means = "day", meta = "DAY", superseded = "--day",
+                help = "the same as --day" },
             request.ZONE, request.CSV,
         },
         errors = { BADARG = "The day or the time zone is invalid.", NOTREADY = request.NOTREADY },

@@ -159,7 +159,7 @@ end
 --- the report: `kind.groups` lists the possible groupings, and `kind.by` is the default grouping.
 local function options_of(kind, extra)
     return {
-        request.FROM, request.TO, request.ZONE,
+        request.DAY, request.FROM, request.TO, request.ZONE,
         { "by", "string", means = "report_group", meta = "GROUP[,GROUP...]", default = kind.by,
             help = "the groups, in sort order: any of " .. table.concat(kind.groups, ", ") },
         { "production", "string", selects = true, means = "production", meta = "ID",
