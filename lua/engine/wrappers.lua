@@ -12,7 +12,8 @@ local append, shallow_copy = collections.append, collections.copy
 local M = {}
 
 --- The built-in commands by name, and the functions of wrapping.c. The policy VM sets this field.
----@type { built_in: table<string, table>, atomic: function, with_values: function, where: fun(f: function): string }
+---@type { built_in: table<string, table>, atomic: function, run_wrapper: function, with_values: function,
+--- where: fun(f: function): string }
 M.native = nil
 
 ---@class Wrapper
@@ -21,7 +22,7 @@ M.native = nil
 ---@field options table[] In the form of a list.
 ---@field guest string[] The options that guests may pass.
 ---@field plugin? string The plugin that it belongs to.
----@field where? string The location of a plugin's `run`.
+---@field written? WrapperFunction A plugin's `run` as its author has written it.
 ---@field fail? fun(message: string, level: integer) Raises an error that is blamed on its plugin.
 
 --- The wrappers of each command, outermost first. The list is empty if the author has left the command out on purpose.
@@ -176,7 +177,7 @@ end
 --- Returns the file and line of a wrapper.
 ---@param wrapper Wrapper
 ---@return string
-function M.where(wrapper) return wrapper.where or M.native.where(wrapper.run) end
+function M.where(wrapper) return M.native.where(wrapper.written or wrapper.run) end
 
 --- Returns the response of a function's results, or raises the rejection that they stand for. `misused` raises the
 --- error for results that stand for neither.
@@ -304,7 +305,8 @@ local function chain(definition, wrappers, key)
                 has_succeeded = true
                 return response == nil and {} or response
             end
-            local response, added, code = wrapper[key](tx, req, proceed)
+            local response, added, code = M.native.run_wrapper(wrapper.written or wrapper.run, wrapper[key], tx, req,
+                proceed)
             if not has_succeeded then checks, paid_id = NONE, nil end -- The command has been undone.
             if response == nil and added == nil then misused "returned nothing; end it with `return proceed(req)`" end
             response = response_of(misused, response, added, code)

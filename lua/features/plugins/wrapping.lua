@@ -55,7 +55,7 @@ function M.prepare(name, wrappers, guard, native)
         local what = "wrapper " .. command
         for i, wrapper in ipairs(list) do
             out[command] = out[command] or {}
-            out[command][i] = { plugin = name, where = native.where(wrapper.run), guest = wrapper.guest,
+            out[command][i] = { plugin = name, written = wrapper.run, guest = wrapper.guest,
                 options = loader.copy(wrapper.options, function(f) return guard(what, f) end),
                 run = isolated(wrapper.run, what, guard, native),
                 fail = guard(what, function(message) error(message, 0) end),

@@ -61,6 +61,17 @@ describe("a wrapper that passes something else than the request to proceed", fun
         house:grants "book 1 ann A1"
         assert.matches("^policy.lua:2: the wrapper of cancel passed", rejection(house, "cancel $ann").message)
     end)
+
+    it("is named if the command fails on what it has passed", function()
+        local wrappers = "wrappers = { cancel = function(_, req, proceed) return proceed { order = req.order } end }"
+        local house = house_with(wrappers)
+        house:grants "book 1 ann A1"
+        assert.matches("^policy.lua:2: .*%(in features/", rejection(house, "cancel $ann").message)
+        house = house_with ""
+        house:install(('return plugin { name = "own",\n%s }'):format(wrappers))
+        house:grants "book 1 ann A1"
+        assert.matches("^own/plugin.lua:2: ", rejection(house, "cancel $ann").message)
+    end)
 end)
 
 describe("a dry run", function()

@@ -6,6 +6,7 @@
 #include "policy/vm/atomic.h"
 #include "policy/vm/diagnostics.h"
 #include "policy/vm/vm_values.h"
+#include "sandbox/blame.h"
 
 /* Appends to `call` the values of `arg` that the Lua list on top of the stack has. [-0, +0] */
 static void add_values(lua_State *L, struct call *call, const struct arg_def *arg)
@@ -78,10 +79,27 @@ static int with_values(lua_State *L)
     return status == LUA_OK ? lua_gettop(L) - ARG_FUNCTION : lua_error(L);
 }
 
+/* run_wrapper(written, f, ...) returns f(...). An error in built-in code is attributed to the
+ * author's function `written`, whose frame is gone after `return proceed(req)`. */
+static int run_wrapper(lua_State *L)
+{
+    enum { ARG_WRITTEN = 1, ARG_FUNCTION };
+    luaL_checktype(L, ARG_WRITTEN, LUA_TFUNCTION);
+    const int status = diagnostics_pcall(L, lua_gettop(L) - ARG_FUNCTION, LUA_MULTRET);
+    if (status == LUA_OK) {
+        return lua_gettop(L) - ARG_WRITTEN;
+    }
+    if (status == LUA_ERRRUN && !vm_of(L)->sb.over) {
+        blame_function(L, ARG_WRITTEN);
+    }
+    return lua_error(L);
+}
+
 void wrapping_open(lua_State *L)
 {
     static const luaL_Reg functions[] = {
         { "atomic", atomic_wrap },
+        { "run_wrapper", run_wrapper },
         { "with_values", with_values },
         { "where", builtins_where },
         { NULL, NULL },
