@@ -6,7 +6,11 @@ local LINE_COLUMNS = { "kind", "text", "event", "seat", "type", "count", "net", 
 local LINE_CSV_COLUMNS = { "order", "entry", "kind", "text", "event", "seat", "category", "type", "item", "source",
     "count", "currency", "net", "tax", "gross", "taxes", "note" }
 
-local function tax_name(tax) return tax.percent and ("%s %s%%"):format(tax.name, tax.percent) or tax.name end
+local function tax_name(tax)
+    local rate = tax.percent and tax.percent .. "%"
+    if not rate or (" " .. tax.name):find(" " .. rate, 1, true) then return tax.name end
+    return tax.name .. " " .. rate
+end
 
 local function line_rows(bill, decimal)
     local rows = {}
