@@ -187,7 +187,7 @@ local function places_here(order)
     return #places < #order.seats and places or json.list(), people -- an empty list means the whole order
 end
 
---- Cancels the seats, unless the guest was checked in while the script was running.
+--- Cancels the seats, unless the guest was checked in while the script was running. Without --yes, it only tries.
 ---@return table|false|nil order The changed order, or false if the guest has arrived, or nil on an error.
 ---@return string? message
 ---@return string? code
@@ -195,15 +195,13 @@ local function cancel(order, places)
     local admissions, message, code = usher.admissions { event = event, order = order.id, linearizable = true }
     if not admissions then return nil, message, code end
     if admissions[1].admitted > 0 then return false end
-    return usher.cancel { order = order.id, seats = places }
+    return usher.cancel { order = order.id, seats = places, dry_run = not yes or nil }
 end
 
 local released, seats, failed = 0, 0, 0
 for _, order in ipairs(no_shows) do
     local places, people = places_here(order)
-    ---@type any, string?, string?
-    local done, message, code = true, nil, nil
-    if yes then done, message, code = cancel(order, places) end
+    local done, message, code = cancel(order, places)
     if done then
         released, seats = released + 1, seats + people
     elseif done == false then

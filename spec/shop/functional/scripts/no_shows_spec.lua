@@ -79,4 +79,17 @@ describe("release-no-shows.lua", function()
         end
         assert.same({ 0, "" }, release("$other\n", "--sure"))
     end)
+
+    it("reports beforehand what the terms reject, and refunds nothing if they keep the price", function()
+        local terms = "return policy { price = function() return 900 end, return_fee = function() %s end }"
+        c:must(1, "deploy-policy", terms:format 'deny "too late"')
+        finally(function() c:must(1, "deploy-policy", "return policy {}") end)
+        local order = c:must(1, "book", event, "dan", "A5", "--method", "cash").order
+        local status, out = c:run("run", "lua/scripts/release-no-shows.lua", event)
+        assert.equal(1, status)
+        assert.matches(order .. ": DENIED too late.* 0 would be released", out)
+        c:must(1, "deploy-policy", terms:format "return 900")
+        assert.same({ 0, "ann1" }, release "$ann\n")
+        assert.equal(900, c:must(1, "order", order).paid)
+    end)
 end)
