@@ -21,7 +21,7 @@ return {
     {
         name = "move-forgets-terms", breaks = "a move to a later date makes cancelling no cheaper",
         file = "lua/features/return_fees/fees.lua",
-        from = "rows[moved.position].least = moved.cancelling.fee", to = "rows[moved.position].least = 0",
+        from = "least = moved.cancelling.fee", to = "least = 0",
         spec = "spec/policy/prices/return_fees_spec.lua", case = "makes no detour cheaper",
     },
     {

@@ -9,7 +9,7 @@ local M = {}
 
 local FIELD, TEXT_BYTES_MAX = "return_terms", 60
 local RULE = { name = "return_fee" } -- What rejections and the audit trail call the terms.
-local TEXTS = { cancel = "Cancellation fee", move = "Change fee" }
+local TEXTS = { cancel = "Cancellation fee", move = "Change fee", difference = "Non-refundable difference" }
 
 --- What one ticket of an order costs.
 ---@class TicketAmounts
@@ -101,7 +101,7 @@ end
 local function most_of(ticket) return math.max(ticket.value, math.min(ticket.refundable, ticket.listed)) end
 
 --- The policy's answer for one ticket. A rejected one costs all that it would refund.
----@alias ReturnVerdict { fee: integer, text: string, rejection?: table }
+---@alias ReturnVerdict { fee: integer, text: string, ends_at?: integer, rejection?: table }
 
 ---@param to? Place The new place, for a move.
 ---@return ReturnVerdict
@@ -115,7 +115,7 @@ local function ask_policy(tx, order, ticket, to)
             customer = order.customer, metadata = order.metadata, after = "booked", event = place.event,
             leaves = { place }, gains = { to } })
         rule_runner.begin_rule(RULE.name)
-        local ok, result, text = rule_runner.protected_call(rule_runner.as_rule, terms, tx, ask, place)
+        local ok, result, text, ends_at = rule_runner.protected_call(rule_runner.as_rule, terms, tx, ask, place)
         if not ok and type(result) ~= "table" then error(result, 0) end
         if not ok then return { fee = ticket.value, text = verdict.text, rejection = result } end
         local fee = type(result) == "number" and math.tointeger(result)
@@ -126,7 +126,10 @@ local function ask_policy(tx, order, ticket, to)
         if text ~= nil and not is_valid then
             misuse(terms, "returned a name for the fee that is not a text of 1 to %d bytes", TEXT_BYTES_MAX)
         end
-        verdict.fee, verdict.text = fee, text or verdict.text
+        if ends_at ~= nil and math.type(ends_at) ~= "integer" then
+            misuse(terms, "returned %s as the end of the fee; return a time in milliseconds", tostring(ends_at))
+        end
+        verdict.fee, verdict.text, verdict.ends_at = fee, text or verdict.text, ends_at
     end
     if not to then verdict.fee = math.max(verdict.fee, ticket.least) end
     verdict.fee = math.min(verdict.fee, most_of(ticket))
@@ -185,7 +188,7 @@ function M.quote(tx, order, native, to)
         if verdict.rejection then
             quotes[i] = { rejection = rejection_of(tx, ticket, verdict) }
         elseif terms_of(tx, ticket) or verdict.fee > 0 then
-            quotes[i] = { fee = verdict.fee }
+            quotes[i] = { fee = verdict.fee, ends_at = verdict.ends_at }
         else
             quotes[i] = false
         end
@@ -202,6 +205,9 @@ end
 ---@field cancelling? ReturnVerdict What cancelling it would cost. An exempt ticket has none.
 ---@field moving? ReturnVerdict
 
+--- How the terms bind a move. A free one costs nothing, but makes cancelling no cheaper. The venue's own is exempt.
+---@alias ReturnBinding "charged"|"free"|"exempt"
+
 ---@class ReturnMove
 ---@field tx Tx
 ---@field order Order
@@ -210,7 +216,7 @@ end
 ---@field after Place[] The place of each new ticket.
 ---@field origins (integer|false)[] The old position of each new ticket.
 ---@field leaving MovedTicket[]
----@field is_exempt boolean
+---@field binding ReturnBinding
 local Move = {}
 Move.__index = Move
 
@@ -223,13 +229,13 @@ end
 ---@param native ReturnNative
 ---@param after Place[]
 ---@param origins (integer|false)[]
----@param is_exempt boolean
+---@param binding ReturnBinding
 ---@return ReturnMove
-function M.begin_move(tx, order, native, after, origins, is_exempt)
+function M.begin_move(tx, order, native, after, origins, binding)
     local old, places, new_position = list_tickets(tx, order, native), each_ticket(after), {}
     for position, origin in ipairs(origins) do new_position[origin] = position end
     local leaving, tickets = {}, {}
-    for _, ticket in ipairs(is_exempt and {} or old) do
+    for _, ticket in ipairs(binding == "charged" and old or {}) do
         local position = new_position[ticket.position]
         if not (position and is_same_ticket(ticket.place, places[position])) then
             leaving[#leaving + 1], tickets[#tickets + 1] = { old = ticket, position = position }, ticket
@@ -237,7 +243,7 @@ function M.begin_move(tx, order, native, after, origins, is_exempt)
     end
     find_values(order, native, tickets)
     return setmetatable({ tx = tx, order = order, native = native, old = old, after = places, origins = origins,
-        leaving = leaving, is_exempt = is_exempt }, Move)
+        leaving = leaving, binding = binding }, Move)
 end
 
 --- Takes over the sequence in which the order has stored its new tickets. A swap chooses its own.
@@ -289,15 +295,28 @@ function Move:excess(new)
     return list
 end
 
+--- Returns whether a change that costs no fee may still lower a ticket's fee for cancelling: a free move to another
+--- date, or a group discount that added tickets bring. A smaller share of a fee per order does not count.
+local function may_lower_fee(old, new)
+    if old.place.event ~= new.place.event then return true end
+    return math.min(new.listed, new.refundable) < math.min(old.listed, old.refundable)
+end
+
 --- Returns the rows of the order's field after the move.
-function Move:rows()
-    local rows = {}
+---@param new ReturnedTicket[]
+function Move:rows(new)
+    local rows, judged = {}, {}
+    local added = { least = 0, sold_at = self.binding == "charged" and self.tx.now or nil }
+    for _, moved in ipairs(self.leaving) do judged[moved.old] = moved end
     for position, origin in ipairs(self.origins) do
-        local old = self.old[origin] or { least = 0, sold_at = not self.is_exempt and self.tx.now or nil }
-        rows[position] = { least = old.least, sold_at = old.sold_at }
-    end
-    for _, moved in ipairs(self.leaving) do
-        if moved.cancelling and moved.position then rows[moved.position].least = moved.cancelling.fee end
+        local old = self.old[origin] or added
+        local moved, least = judged[old], old.least
+        if moved then
+            if moved.cancelling then least = moved.cancelling.fee end
+        elseif origin and self.binding ~= "exempt" and may_lower_fee(old, new[position]) then
+            least = ask_policy(self.tx, self.order, old).fee
+        end
+        rows[position] = { least = least, sold_at = old.sold_at }
     end
     return rows
 end
@@ -324,30 +343,31 @@ end
 function Move:finish()
     local tx, order, fees = self.tx, self.order, {}
     if order.status ~= "booked" then return fees end
-    local new, rows = list_tickets(tx, order, self.native), self:rows()
-    local function add(position, verdict, amount)
+    local new = list_tickets(tx, order, self.native)
+    local function add(position, text, amount)
         if amount == 0 then return end
-        fees[#fees + 1] = { position = bearer(new, position), amount = amount, text = verdict.text }
+        fees[#fees + 1] = { position = bearer(new, position), amount = amount, text = text }
     end
     -- A move gives back the charges that a cancellation of the dropped tickets would keep.
     local returned = math.max(sum(self.old, "kept") - sum(new, "kept"), 0)
     for _, moved in ipairs(self.leaving) do
         if moved.moving then
-            add(moved.position, moved.moving, moved.moving.fee)
+            add(moved.position, moved.moving.text, moved.moving.fee)
         elseif moved.cancelling then
             local kept = math.min(moved.old.kept, returned)
             returned = returned - kept
-            add(nil, moved.cancelling, moved.cancelling.fee + kept)
+            add(nil, moved.cancelling.text, moved.cancelling.fee + kept)
         end
     end
-    if #new ~= #rows then return fees end -- A hook has changed the tickets again, which was judged on its own.
+    if #new ~= #self.origins then return fees end -- A hook has changed the tickets again, which was judged on its own.
+    local rows = self:rows(new)
     -- Only money that would go back is withheld. What pays for other tickets of the order raises their lowest fees.
     local refund = math.max(sum(self.old, "refundable") - sum(new, "refundable"), 0)
     local spent = 0
     for _, excess in ipairs(self:excess(new)) do
         local amount = math.min(excess.amount, refund)
         refund, spent = refund - amount, spent + excess.amount - amount
-        add(excess.moved.position, excess.moved.moving, amount)
+        add(excess.moved.position, TEXTS.difference, amount)
     end
     for position, origin in ipairs(self.origins) do
         local rise = new[position].refundable - (origin and self.old[origin].refundable or 0)

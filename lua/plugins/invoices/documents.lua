@@ -48,7 +48,7 @@ local BYTES_MAX = 60000 -- A stored value has at most 64 KiB.
 local TITLE_CHARACTERS_MAX, CHECKED_MAX = 100, 20
 -- The names that a new price list proposes, and the default names of the policy's `return_fee`.
 local USUAL_NAMES = { ["Booking fee"] = "booking_fee", VAT = "vat", ["Cancellation fee"] = "cancellation_fee",
-    ["Change fee"] = "change_fee" }
+    ["Change fee"] = "change_fee", ["Non-refundable difference"] = "kept_difference" }
 local MIB, WARN_PERCENT = 1 << 20, 75
 
 M.id = numbers.id

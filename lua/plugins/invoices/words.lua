@@ -39,6 +39,7 @@ local M = words.declare("plugins/invoices", {
     booking_fee = "Booking fee",
     cancellation_fee = "Cancellation fee",
     change_fee = "Change fee",
+    kept_difference = "Non-refundable difference",
     vat = "VAT",
     settled = "Nothing remains to be paid.",
     to_pay = "To be paid: {amount}.",

@@ -41,7 +41,7 @@ end
 -- replacement also applies to it, or false if a mail in a language that the venue has added can do without it.
 local GENERAL = { pay_link = "link", resale_refund_due = "refund_due", passed_by = false, replaced = false,
     new_start = false, cannot_come = false, rebook_link = false, kept = false, other_dates = false,
-    fees_kept = false, line_cancellation_fee = false, line_change_fee = false,
+    fees_kept = false, line_cancellation_fee = false, line_change_fee = false, line_kept_difference = false,
     line_booking_fee = false, line_vat = false, seats_changed = false, seats_same = false,
     hall_changed_subject = "changed_subject", hall_changed_text = "changed_text",
     hall_changed_held_subject = "changed_held_subject", hall_changed_held_text = "changed_held_text",
@@ -198,7 +198,8 @@ end
 -- The texts of lines that are tokens, and the names that a new price list proposes. Any other text is the venue's own.
 local LINE_TOKENS = { adjustment = "adjustment", retained = "retained", voucher = "voucher",
     ["Booking fee"] = "booking_fee", VAT = "vat", ["Free ticket"] = "free_ticket",
-    ["Cancellation fee"] = "cancellation_fee", ["Change fee"] = "change_fee" }
+    ["Cancellation fee"] = "cancellation_fee", ["Change fee"] = "change_fee",
+    ["Non-refundable difference"] = "kept_difference" }
 
 --- Returns the rows { label, value } of the order's bill. Included taxes come last.
 ---@param facts MailFacts

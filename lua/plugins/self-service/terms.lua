@@ -229,6 +229,16 @@ local function fee_range(tx, order, action)
     return lowest, highest, has_terms
 end
 
+--- Returns the first time at which the policy's fee for one of the order's tickets ends, if the policy says so.
+local function end_of_terms(tx, order, action)
+    if action ~= "cancel" and action ~= "change" then return nil end
+    local first
+    for _, quote in ipairs(tx:return_fees(order, action == "change" and order.seats or nil)) do
+        if quote and quote.ends_at then first = math.min(first or quote.ends_at, quote.ends_at) end
+    end
+    return first
+end
+
 --- Returns the text that appears above an action's form and states its deadline and fee. If the order has several
 --- events, the text states the earliest deadline that is still in the future.
 ---@param tx Tx
@@ -243,13 +253,15 @@ function M.describe(tx, order, action)
     end
     local lowest, highest, has_terms = fee_range(tx, order, action)
     local keys = { action .. "_text", has_terms and "last_deadline" or "deadline" }
+    local deadline, ends_at = M.deadline(tx, earliest), end_of_terms(tx, order, action)
+    if ends_at and ends_at < deadline then keys[2], deadline = "terms_end", ends_at end
     if lowest < highest then
         keys[3] = "fees_now"
     elseif highest > 0 then
         keys[3] = has_terms and "fee_now" or "fee"
     end
     return words.label(keys,
-        { deadline = formats.time(M.deadline(tx, earliest), earliest), fee = formats.amount(highest, order.currency) })
+        { deadline = formats.time(deadline, earliest), fee = formats.amount(highest, order.currency) })
 end
 
 return M

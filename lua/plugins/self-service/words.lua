@@ -14,6 +14,7 @@ local TEXTS = words.declare("plugins/self-service", {
     fee_now = "At present, the fee is {fee} per ticket.",
     fees_now = "At present, the fee is up to {fee} per ticket.",
     last_deadline = "This is possible until {deadline} at the latest.",
+    terms_end = "After {deadline}, this may cost more or no longer be possible.",
     with_others = "All my tickets for this date, also in other orders",
     cancel_title = "Cancel tickets",
     cancel_text = "A cancellation cannot be undone.",

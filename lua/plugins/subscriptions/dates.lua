@@ -149,7 +149,7 @@ local function exchange(tx, req)
     end
     for i, place in ipairs(order.seats) do seats[i] = place.event == req.date and replace(place) or place end
     subscriptions.note_exchange(tx, order, req.date, req.to, is_dearer(tx, order, leaving, arriving))
-    tx:move(order, seats, { terms = tx:terms(order, leaving) })
+    tx:move(order, seats, { terms = tx:terms(order, leaving), fee = false })
     return { message = words.exchanged }
 end
 

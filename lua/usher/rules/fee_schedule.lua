@@ -1,21 +1,22 @@
 --- The function `fee_schedule`, which makes a policy's `return_fee` from a table of steps.
+local collections = require "base.collections"
 local common = require "usher.rules.common"
 local policy = require "engine.policy"
 local sale_periods = require "engine.sale_periods"
-local shapes = require "base.shapes"
 
 ---@class (partial) Rules
 local M = {}
 
 local TEXT_BYTES_MAX = 60
+local TIME_MS_MIN = 100000000000 -- In 1973. A lower number was meant as an offset, or is in seconds.
 local STEP_KEYS = { to = true, to_day = true, price = true, percent = true, minimum = true }
 local SCHEDULE_KEYS = { cancel = true, move = true, cancel_text = true, move_text = true, sold_before = true }
 local DONE = { cancel = "cancelled", move = "changed" }
 
 --- One step of a schedule. Without `price`, `percent` and `minimum`, it is free.
 ---@class FeeStep: Closed
----@field to? integer|string When the step ends: a time, or an offset from the start, such as `"-48h"` or `"-14d"`. Only
---- the last step may have no end.
+---@field to? integer|string When the step ends: a time, or an offset from the start, such as `"-48h"` or `"-14d"`. The
+--- start itself is `"-0m"`. Only the last step may have no end.
 ---@field to_day? integer Instead of `to`, the last calendar day of the step in the event's time zone. -1 is the day
 --- before the event.
 ---@field price? integer An amount per ticket.
@@ -34,9 +35,15 @@ local function invalid(text, ...) error({ problem = text:format(...) }, 0) end
 
 local function check_keys(what, spec, known)
     if type(spec) ~= "table" then invalid("%s is a %s, not a table", what, type(spec)) end
-    local problem = shapes.unknown_key(spec, known)
-    if problem then invalid("%s: %s", what, problem) end
+    for key in pairs(spec) do -- A similar key, such as `cancel` for `change`, would mean something else.
+        if not known[key] then
+            invalid("%s: unknown key '%s'; known are %s", what, tostring(key),
+                table.concat(collections.sorted_keys(known), ", "))
+        end
+    end
 end
+
+local function is_too_low(time) return type(time) == "number" and time < TIME_MS_MIN end
 
 --- Returns a function that gives the end of a step for an event, or nil if the step has no end.
 local function read_end(what, step)
@@ -48,8 +55,11 @@ local function read_end(what, step)
         return function(event) return common.midnight(event, step.to_day + 1) end
     end
     if step.to == nil then return nil end
-    return common.moment(step.to)
-        or invalid('%s: to must be a time that exists, or an offset from the start such as "-48h"', what)
+    local ends = common.moment(step.to)
+    if not ends or is_too_low(step.to) then
+        invalid('%s: to must be a time that exists, or an offset from the start such as "-48h" or "-0m"', what)
+    end
+    return ends
 end
 
 --- Returns about when a step ends, and whether that counts from the start. It serves only to compare the steps.
@@ -100,7 +110,7 @@ local function read_schedule(what, spec, is_last)
     local schedule = { texts = {}, sold_before = common.time(spec.sold_before) }
     if is_last and spec.sold_before ~= nil then
         invalid("%s: the last schedule is for all later sales, so it has no sold_before; add one after it", what)
-    elseif not is_last and not schedule.sold_before then
+    elseif not is_last and (not schedule.sold_before or is_too_low(spec.sold_before)) then
         invalid('%s: sold_before must be a time that exists, such as "2026-05-01 00:00 Europe/Berlin"', what)
     end
     for _, verb in ipairs { "cancel", "move" } do
@@ -140,7 +150,7 @@ end
 ---     return_fee = rules.fee_schedule { cancel = { { to = "-48h", price = 600 }, { to = "-4h", percent = 50 } } }
 ---@param spec FeeSchedule|FeeSchedule[] Of a list, a ticket gets the first whose `sold_before` is after its sale. The
 --- last one has no `sold_before`.
----@return fun(tx: Tx, ask: Ask, place: ReturnedPlace): integer, string? return_fee The policy's `return_fee`.
+---@return fun(tx: Tx, ask: Ask, place: ReturnedPlace): integer, string?, integer? return_fee The policy's `return_fee`.
 function M.fee_schedule(spec)
     local ok, schedules = pcall(read_all, spec)
     if not ok then error(type(schedules) == "table" and schedules.problem or schedules, 2) end
@@ -151,7 +161,7 @@ function M.fee_schedule(spec)
         if not schedule[ask.verb] then return 0, schedule.texts[ask.verb] end
         for _, step in ipairs(schedule[ask.verb]) do
             ended = step.ends and step.ends(place.event)
-            if not ended or tx.now < ended then return fee_of(step, place.price), schedule.texts[ask.verb] end
+            if not ended or tx.now < ended then return fee_of(step, place.price), schedule.texts[ask.verb], ended end
         end
         if not ended then
             policy.deny { reason = "not_returnable", message = "SEAT cannot be " .. DONE[ask.verb] }

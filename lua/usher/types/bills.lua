@@ -66,7 +66,8 @@
 --- What giving back one ticket would cost, from `tx:return_fees`.
 ---@class ReturnQuote
 ---@field fee? integer The fee, if the terms allow the change.
----@field rejection? Denial Why they do not.
+---@field ends_at? integer Until when that fee applies, if `return_fee` says so.
+---@field rejection? Denial Why the terms do not allow it.
 
 --- One ticket of an order, from `prices` of the module `usher.tickets`.
 ---@class PricedTicket

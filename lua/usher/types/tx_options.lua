@@ -71,8 +71,8 @@
 --- The options of `tx:move`.
 ---@class MoveOptions: Closed
 ---@field rules? boolean False bypasses the rules.
----@field fee? boolean False exempts the move from the policy's `return_fee`, as `terms`, `correction` and
---- `rules = false` do.
+---@field fee? boolean False keeps the policy's `return_fee` from charging or rejecting the move, but a later
+--- cancellation gets no cheaper. Otherwise `terms` exempts the move altogether, as `correction` and `rules = false` do.
 ---@field overbook? boolean Whether an area may exceed its capacity.
 ---@field terms? Terms The result of `tx:terms`. The tickets that are moved or added get these terms instead of today's,
 --- and the others stay exactly as they are.

@@ -141,9 +141,20 @@ describe("return_fee", function()
         h:play "o = book 1 ann F1 --method card"
         h:at(HALF)
         h:grants "move $o F1 far:A1"
-        assert.same({ 4500, { ["Change fee"] = 500 } }, { owed(h), fees(h) })
+        assert.same({ 4500, { ["Change fee"] = 200, ["Non-refundable difference"] = 300 } }, { owed(h), fees(h) })
         h:grants "cancel $o"
         assert.equal(4500, owed(h))
+    end)
+
+    it("lets no group discount of added tickets lower the fee, and no fee per order raise it", function()
+        for _, charge in ipairs { 'ask.size > 2 and { text = "Group", percent = -25 } or nil',
+            '{ text = "Service", price = 400 }' } do
+            local h = house([[rules.fee_schedule { cancel = { { to = "-30d" }, { percent = 50 } } }]],
+                ("charges = function(_, ask) return { %s } end"):format(charge))
+            play(h, "o = book 1 ann A1 A2 --method card\nadd-seats $o far:A1 far:A2 --method card")
+            play(h, "cancel $o 1:A1\ncancel $o 1:A2\ncancel $o")
+            assert.same({ charge, { ["Cancellation fee"] = 4000 } }, { charge, fees(h) })
+        end
     end)
 
     it("chooses the schedule by the time of each ticket's sale", function()
@@ -180,7 +191,7 @@ describe("return_fee", function()
 
     it("reports a wrong result, and a change of the state", function()
         for body, message in pairs { [""] = "returned nil", ["return 1.5"] = "whole amount", ["return -1"] = "whole",
-            ["return 1, 2"] = "a name", ["tx:set('a', 1) return 0"] = "" } do
+            ["return 1, 2"] = "a name", ["return 1, nil, 'soon'"] = "a time", ["tx:set('a', 1) return 0"] = "" } do
             local h = house(("function(tx) %s end"):format(body))
             h:play "o = book 1 ann A1"
             h:refuses("cancel $o", { code = "INTERNAL", message = message })
@@ -190,7 +201,8 @@ describe("return_fee", function()
     it("rejects a wrong schedule when the policy loads", function()
         for terms, message in pairs {
             ["600"] = "not a function", ["rules.fee_schedule"] = "call it", ["rules.fee_schedule {}"] = "is required",
-            ["rules.fee_schedule { cancle = {} }"] = "did you mean",
+            ["rules.fee_schedule { cancle = {} }"] = "known are cancel,",
+            ["rules.fee_schedule { cancel = { { to = 0 } } }"] = 'or "-0m"',
             ["rules.fee_schedule { cancel = { to = '-4h' } }"] = "cancel",
             ["rules.fee_schedule { cancel = { { to = '4h' } } }"] = "to must be",
             ["rules.fee_schedule { cancel = { { to = '-4h' }, { to = '-2d' } } }"] = "earliest step first",

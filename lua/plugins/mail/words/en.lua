@@ -106,6 +106,7 @@ local texts = words.declare("plugins/mail", {
     line_booking_fee = "Booking fee",
     line_cancellation_fee = "Cancellation fee",
     line_change_fee = "Change fee",
+    line_kept_difference = "Non-refundable difference",
     line_vat = "VAT",
     cards_subject = "Your gift card",
     cards_text = "Thank you for your payment. Your gift card is now valid.",

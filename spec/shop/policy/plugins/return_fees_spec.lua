@@ -9,11 +9,14 @@ local TERMS = [[return policy { usher = "0.8", price = function() return 4000 en
 local WRAPPED = [[return policy { usher = "0.8", wrappers = { release = false, ["cancel-seat"] = false, %s
     cancel = function(tx, req, proceed) return proceed(req) end } }]]
 
-local function event(start) return { currency = "EUR", attributes = { title = "Hamlet", start = start } } end
+local function event(start, title)
+    return { currency = "EUR", attributes = { title = title or "Hamlet", start = start } }
+end
 
 local function house(policy)
     return test.house { policy = policy, rows = { "A: .." }, now = "2030-05-01 10:00",
-        events = { ["1"] = event "2030-05-20 20:00", ["2"] = event "2030-09-20 20:00" } }
+        events = { ["1"] = event "2030-05-20 20:00", ["2"] = event "2030-09-20 20:00",
+            ["3"] = event("2030-10-20 20:00", "Lear") } }
 end
 
 local function sold()
@@ -37,6 +40,17 @@ describe("self-service under a policy with terms", function()
             ann:grants(("change-date %s 2 --dry-run"):format(order)).settlement.fees)
         local response = ann:grants(("cancel-tickets %s 1:A1"):format(order), { refund = 3400 })
         assert.same({ { text = "Cancellation fee", amount = 600 } }, response.settlement.fees)
+    end)
+
+    it("says until when the present fee applies, unless its own deadline comes first", function()
+        local h, ann, order = sold()
+        local function text(route) return forms(ann, order)[route].text.en end
+        assert.matches("After 11 May 2030, 20:00", text "cancel-tickets", 1, true)
+        assert.matches("After 17 May 2030, 20:00", text "change-date", 1, true)
+        h:at "2030-05-12 10:00"
+        assert.matches("After 15 May 2030, 20:00.*€20.00", text "cancel-tickets")
+        h:install("self-service", { deadline = "4d" })
+        assert.matches("until 16 May 2030, 20:00", text "change-date", 1, true)
     end)
 
     it("offers nothing that the terms reject", function()
@@ -67,6 +81,19 @@ describe("self-service under a policy with terms", function()
         h:advance "8d"
         local quote = h:grants "cancel-seat 2 A1 --dry-run"
         assert.same({ { text = "Cancellation fee", amount = 2000 } }, quote.settlement.fees)
+    end)
+end)
+
+describe("a subscriber's exchange", function()
+    it("costs no fee, and makes cancelling no cheaper", function()
+        local h = house(TERMS)
+        h:install "subscriptions"
+        h:grants "set-series fri Fridays default=80 1 3"
+        local order = h:grants "sell-subscription fri A1 --method card".order
+        h:at "2030-05-13 10:00"
+        h:grants(("exchange-date %s 1 2 2:A1"):format(order))
+        h:grants("order " .. order, { price = 8000 })
+        assert.equal(2000 + 600, h:grants("cancel " .. order).settlement.fees[1].amount)
     end)
 end)
 

@@ -3,7 +3,8 @@ import { locale, translate } from "./text.js";
 
 /** The texts that the server uses as tokens, and the names that a new price list proposes. Any other text is the venue's own. */
 const TOKENS = new Map([["adjustment", "adjustment"], ["retained", "retained"], ["Booking fee", "booking-fee"], ["VAT", "vat"],
-    ["Free ticket", "free-ticket"], ["Cancellation fee", "cancellation-fee"], ["Change fee", "change-fee"]]);
+    ["Free ticket", "free-ticket"], ["Cancellation fee", "cancellation-fee"], ["Change fee", "change-fee"],
+    ["Non-refundable difference", "kept-difference"]]);
 
 /** Returns the label of a fee, discount, tax or item, such as "Booking fee" or "2 × Programme".
  * @param {{ text?: string, item?: string, count?: number, rate?: number }} line */

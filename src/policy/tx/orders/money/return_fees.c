@@ -149,12 +149,13 @@ int64_t return_fees_cancel(lua_State *L, int order, int seats)
 }
 
 int return_fees_begin_move(lua_State *L, int order, const struct places *after,
-                           const uint32_t *origins, bool is_exempt)
+                           const uint32_t *origins, enum return_binding binding)
 {
+    static const char *const names[] = { "charged", "free", "exempt" };
     push_function(L, "begin_move", order);
     places_push(L, after);
     push_positions(L, origins, (uint32_t)places_tickets(after->place, after->count));
-    lua_pushboolean(L, is_exempt);
+    lua_pushstring(L, names[binding]);
     lua_call(L, 6, 1);
     return lua_gettop(L);
 }

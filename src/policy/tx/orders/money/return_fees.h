@@ -14,11 +14,18 @@ bool return_fees_apply(lua_State *L, const struct order *o);
  * [-0, +0] */
 int64_t return_fees_cancel(lua_State *L, int order, int seats);
 
+/* How the terms bind a move. See `ReturnBinding` in fees.lua. */
+enum return_binding {
+    RETURN_CHARGED, /* They charge for it, or reject it. */
+    RETURN_FREE,    /* The option `fee` is false. The move still makes cancelling no cheaper. */
+    RETURN_EXEMPT,  /* The venue's own change. */
+};
+
 /* A move has three steps. Before the order changes, return_fees_begin_move() pushes the state of
  * the move, and returns its stack index. `origins` has the old index of each ticket in `after`, or
  * UINT32_MAX for an added one. The order may move in memory. [-0, +1] */
 int return_fees_begin_move(lua_State *L, int order, const struct places *after,
-                           const uint32_t *origins, bool is_exempt);
+                           const uint32_t *origins, enum return_binding binding);
 /* Asks the policy once the order has its new tickets. `move` may be 0 for none. [-0, +0] */
 void return_fees_judge_move(lua_State *L, int move);
 /* Adds the fees to the price once the hooks have run. The caller settles them. [-0, +0] */

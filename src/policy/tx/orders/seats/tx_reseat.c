@@ -112,6 +112,17 @@ static int64_t keep_terms(lua_State *L, struct seat_request *t, const struct mov
     return t->priced ? adjustment : 0;
 }
 
+static enum return_binding binding_of(const struct seat_request *t)
+{
+    if (!t->rules || t->is_correction) {
+        return RETURN_EXEMPT;
+    }
+    if (t->skips_fee) {
+        return RETURN_FREE;
+    }
+    return t->saved_terms != 0 ? RETURN_EXEMPT : RETURN_CHARGED;
+}
+
 /* Returns the result of return_fees_begin_move(). Not inlined, because its stack frame is large. */
 static __attribute__((noinline)) int
 begin_fees(lua_State *L, int order, const struct seat_request *t, const uint32_t *given_origins)
@@ -126,8 +137,7 @@ begin_fees(lua_State *L, int order, const struct seat_request *t, const uint32_t
         return 0; /* The store rejects the move. */
     }
     move_find_origins(L, &move, origins);
-    bool is_exempt = t->skips_fee || !t->rules || t->is_correction || t->saved_terms != 0;
-    return return_fees_begin_move(L, order, t->places, origins, is_exempt);
+    return return_fees_begin_move(L, order, t->places, origins, binding_of(t));
 }
 
 /* tx:move(order, seats[, {rules=, overbook=, terms=}]) replaces all of the order's tickets with

@@ -429,7 +429,8 @@ static void exchange(lua_State *L, struct side *one, struct side *two, bool rule
 
 /* Sets side->fees for a swap with `from`. Each order then has the tickets that it keeps, followed
  * by those that it receives. [-0, +n] */
-static void begin_fees(lua_State *L, struct side *side, const struct side *from, bool is_exempt)
+static void begin_fees(lua_State *L, struct side *side, const struct side *from,
+                       enum return_binding binding)
 {
     uint32_t origins[ORDER_SEATS_MAX], given = side->seats->count, count = 0;
     const struct order *o = object_order(L, side->order);
@@ -451,7 +452,7 @@ static void begin_fees(lua_State *L, struct side *side, const struct side *from,
             }
         }
     }
-    side->fees = return_fees_begin_move(L, side->order, after, origins, is_exempt);
+    side->fees = return_fees_begin_move(L, side->order, after, origins, binding);
 }
 
 /* [-0, +1 or 0] */
@@ -507,8 +508,9 @@ int tx_swap(lua_State *L)
         kept_rules_waive(L, side_id(&one));
         kept_rules_waive(L, side_id(&two));
     }
-    begin_fees(L, &one, &two, !rules || !fee);
-    begin_fees(L, &two, &one, !rules || !fee);
+    enum return_binding binding = fee ? RETURN_CHARGED : RETURN_FREE;
+    begin_fees(L, &one, &two, rules ? binding : RETURN_EXEMPT);
+    begin_fees(L, &two, &one, rules ? binding : RETURN_EXEMPT);
     read_gains(L, &one, &two);
     read_gains(L, &two, &one);
     one.party = split_party_remember(L, object_order(L, one.order), SPAN_EMPTY);
