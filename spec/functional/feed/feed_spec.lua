@@ -102,7 +102,7 @@ describe("a cursor of the feed", function()
             end)
             assert_exact(copy, read, 1)
             local order = next(copy.orders) -- Its index is now further back than a stamp can reach.
-            c:must(1, "set-contact", order, "--name", "Ann")
+            c:must(1, "pay", order, "100", "--method", "cash", "--overpay")
             assert.same({ order }, copy:follow(read))
             restart()
             assert_exact(copy, read, 1)

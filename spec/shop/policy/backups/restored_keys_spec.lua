@@ -16,6 +16,7 @@ local UNDONE = { "remove-event 1 --cancel-orders", "cancel-orders 1" }
 local CHANGING = {
     ["access.audit"] = "It records the undo.", ["access.audit_count"] = "Likewise.",
     ["imports.restored"] = "It lets an import recognize the restored orders.",
+    ["feed.removals"] = "It lists the removal, which the feed skips once the event is back.",
 }
 
 local function house()
