@@ -405,7 +405,8 @@ local function as_table(context, value, columns)
     local orders = value.orders
     if type(orders) == "table" and is_list(orders) then -- Show the orders as a table, and any other fields below it.
         local text, other_fields = as_table(context, orders, columns), beside_orders(value)
-        return next(other_fields) and text .. "\n" .. format_object(context, other_fields, {}) or text
+        if not next(other_fields) then return text end
+        return (orders[1] and text or "no orders") .. "\n" .. format_object(context, other_fields, {})
     end
     return format_object(context, value, columns)
 end
