@@ -23,7 +23,7 @@ struct feed_cursor {
 
 /* Returns false if feed_cursor_put() cannot have written this text. */
 bool feed_cursor_parse(struct span text, struct feed_cursor *out);
-#define FEED_CURSOR_BYTES (9 * 17)
+#define FEED_CURSOR_BYTES (9 * 17 + 4)
 /* Writes hexadecimal digits and hyphens, and a NUL. */
 void feed_cursor_put(const struct feed_cursor *c, char out[FEED_CURSOR_BYTES]);
 

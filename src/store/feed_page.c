@@ -15,14 +15,15 @@ enum { STAGE_NO_PASS, STAGE_REMOVALS, STAGE_EVENTS, STAGE_ORDERS };
 
 /* ---- Cursors ---- */
 
-/* The text of a complete copy's cursor has only the first members. */
-enum { SHORT_MEMBERS = 3, ALL_MEMBERS = 9 };
+/* The text of a complete copy's cursor has only the first members. A checksum follows them, so that
+ * a text that was cut short is no other cursor. */
+enum { SHORT_MEMBERS = 3, ALL_MEMBERS = 9, CHECK_DIGITS = 4 };
 
 bool feed_cursor_parse(struct span text, struct feed_cursor *out)
 {
     uint64_t n[ALL_MEMBERS] = { 0 };
     size_t count = 1;
-    for (size_t i = 0; i < text.len; i++) {
+    for (size_t i = 0; i + CHECK_DIGITS < text.len; i++) {
         const char c = text.data[i];
         if (c == '-' && count < ALL_MEMBERS) {
             count++;
@@ -51,6 +52,7 @@ void feed_cursor_put(const struct feed_cursor *c, char out[FEED_CURSOR_BYTES])
     for (size_t i = 1; i < count; i++) {
         len += (size_t)snprintf(out + len, FEED_CURSOR_BYTES - len, "-%" PRIx64, n[i]);
     }
+    (void)snprintf(out + len, FEED_CURSOR_BYTES - len, "%04x", (uint16_t)hash64(out, len));
 }
 
 /* ---- Stages ---- */

@@ -73,6 +73,11 @@ describe("the feed", function()
         house:refuses("peek", { code = "BADARG" })
     end)
 
+    it("rejects a cursor that was cut short", function()
+        local cursor = house:run "feed --limit 1".cursor
+        for length = 1, #cursor - 1 do house:refuses("feed " .. cursor:sub(1, length), { code = "BADARG" }) end
+    end)
+
     it("lets a list of orders continue after a deleted one", function()
         local ids = { book "A1", book "A2", book "A3" }
         drop(ids[1])
