@@ -201,8 +201,8 @@ struct cluster_options {
         /* Called when this node has undone its uncommitted batches from log index `first` onward.
          * Their outcome is unknown, because another leader may still commit them. */
         void (*undone)(void *arg, uint64_t first);
-        /* A received snapshot has replaced the store, so anything read from the old store is
-         * invalid. */
+        /* A received snapshot has replaced the store, or an entry was applied only in part
+         * (apply.c). Anything read from the store before is invalid. */
         void (*restored)(void *arg, struct store *store);
         /* Called on every node, once for each member that an applied configuration changes. It is
          * not called for entries that were already in the log at startup. */

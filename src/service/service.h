@@ -70,7 +70,7 @@ struct service_events {
     /* Called when a log entry has committed. `mine` is true if this node proposed it. If `entry` is
      * not empty, the callback may call store_changes(). */
     void (*committed)(void *arg, uint64_t index, uint64_t term, struct span entry, bool mine);
-    /* A snapshot has replaced the store. */
+    /* The store has changed in a way that no entry describes, as by a snapshot. */
     void (*restored)(void *arg, struct store *store);
     void (*member)(void *arg, const struct cluster_member_change *m);
     /* A different policy version became active on this node. */

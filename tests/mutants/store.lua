@@ -15,6 +15,12 @@ return {
         test = "test_feed", case = "test_history_keeps_the_last_leaders",
     },
     {
+        name = "cursor-outlives-salvage", breaks = "a cursor from a leader with a wrong state is reset",
+        file = "src/cluster/log/apply.c",
+        from = "    restart_history(c, index, e);\n", to = "",
+        test = "test_salvage", case = "test_salvage_is_a_gap_and_ends_cursors",
+    },
+    {
         name = "tally-keeps-lost-booking", breaks = "an event's totals follow every change of its bookings",
         file = "src/store/undo.c",
         from = "    tallies_touch(s, u->number, from);\n",

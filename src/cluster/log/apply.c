@@ -31,6 +31,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "cluster/core/core.h"
 #include "cluster/core/core_mark.h"
@@ -38,6 +39,7 @@
 #include "cluster/log/log_state.h"
 #include "cluster/raft/driver.h"
 #include "raftio/stages.h"
+#include "store/history.h"
 
 /* Limits on the number of entries, their bytes and the time spent applying them in one event loop
  * iteration. At 150,000 bookings per second, an iteration reaches these limits after about 2 ms. */
@@ -135,9 +137,24 @@ static bool salvage_tx(struct cluster *c, const struct entry_tx *tx, struct buf 
     return true;
 }
 
+/* The entry's leader has shown clients a state that the cluster never had, so no cursor may stay
+ * valid. Every node must record the same number, which therefore derives from the entry. */
+static void restart_history(struct cluster *c, uint64_t index, const struct log_entry *e)
+{
+    if (store_feature_level(c->store) < LEVEL_FEED) {
+        return;
+    }
+    store_tx_begin(c->store);
+    int rv = store_history_restart(c->store, (hash64(e->data, e->len) ^ index) | 1, NULL);
+    store_tx_end(c->store);
+    if (rv != 0) {
+        cluster_fail(c, /*stop_process=*/true, ERR_NOMEM, "out of memory");
+    }
+}
+
 /* Applies as much as possible of a log entry that a leader computed while its state differed from
  * the majority's. The entry's state checksum (digest) is ignored, and each transaction that the
- * store rejects is skipped. */
+ * store rejects is skipped. The entry does not describe the result, so listeners get a gap. */
 static void salvage_entry(struct cluster *c, uint64_t index, const struct log_entry *e)
 {
     struct reader r;
@@ -158,12 +175,16 @@ static void salvage_entry(struct cluster *c, uint64_t index, const struct log_en
         lost += !accepted;
     }
     buf_free(&scratch);
+    restart_history(c, index, e);
     store_group_seal(c->store);
     log_error("entry %llu was computed on a state that differs from the majority's: applied %u of "
               "its transactions and skipped %u that conflict",
               (unsigned long long)index, kept, lost);
-    notify_committed(c, index, e, /*mine=*/false);
     store_group_commit(c->store);
+    c->applied = index;
+    if (c->o.on.restored != NULL && !is_stopping(c)) {
+        c->o.on.restored(c->o.arg, c->store);
+    }
 }
 
 /* Applies a committed batch of transactions that this node has not already applied speculatively as
