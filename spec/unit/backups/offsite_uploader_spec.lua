@@ -11,6 +11,7 @@ describe("the off-site uploader", function()
         offsite = function() return { url = "u" } end,
         status = function() return { address = "a", cluster = "ab" } end,
         jobs = function() end,
+        members = function() return {} end,
         config = function() return { archive = { keep_ms = 5000 } } end,
         config_text = function() return "" end,
         archive = function() return { index = 9, lag_ms = 0 } end,
