@@ -2,7 +2,8 @@
 ---
 --- The data directory is renamed, so nothing is deleted, and the node starts empty with a new ID. The old ID must never
 --- vote again: its files might lack entries that it has acknowledged, so its vote could elect a leader without them.
---- `replace-node ADDR ADDR` replaces it with the new ID. The node waits until a majority has committed that change.
+--- `replace-node ADDR ADDR` replaces it with the new ID, or `add-node` adds the new ID if the old one has been removed.
+--- The node waits until a majority has committed that change.
 local files = require "console.files"
 local host = require "base.host"
 local native = require "console.native"
@@ -92,7 +93,7 @@ end
 ---@param profile Profile
 ---@param id integer
 ---@param directory string
----@return string command For `rejoin`, which runs in another Lua state.
+---@return string commands For `rejoin`, which runs in another Lua state.
 function M.prepare(o, profile, id, directory)
     local address = profile.nodes[id + 1]
     local others = other_nodes(profile, address, directory)
@@ -110,17 +111,24 @@ function M.prepare(o, profile, id, directory)
         native.make_folder(directory, tonumber("700", 8))
         files.create(directory, REJOIN, list)
     end
-    return host.json.encode(command_for(o, others, { "replace-node", address, address, "--yes" }))
+    return host.json.encode {
+        replace = command_for(o, others, { "replace-node", address, address, "--yes" }),
+        add = command_for(o, others, { "add-node", address, "--yes" }),
+    }
 end
 
---- Asks the other nodes to replace the old member. After a few minutes of failures, it leaves that to the operator.
----@param command string
-function M.rejoin(command)
-    local words = host.json.decode(command)
+local function succeeds(words) return native.run_usher(words, false, true) == program.DONE end
+
+--- Asks the other nodes to take this node in. They accept `replace-node` only while its address is a member's, and
+--- `add-node` only otherwise. After a few minutes of failures, it leaves that to the operator.
+---@param text string
+function M.rejoin(text)
+    local commands = host.json.decode(text)
     for _ = 1, TRIES do
-        if native.run_usher(words, false, true) == program.DONE then return end
+        if succeeds(commands.replace) or succeeds(commands.add) then return end
         native.sleep_ms(RETRY_MS)
     end
+    local words = commands.replace
     for i, word in ipairs(words) do words[i] = program.shell_word(word) end
     program.note("this node could not rejoin the cluster; once a majority of the nodes is running, run: "
         .. table.concat(words, " "))
