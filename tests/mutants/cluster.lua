@@ -117,6 +117,24 @@ return {
         test = "test_quorum", case = "test_full_cluster_moves_to_larger_disks",
     },
     {
+        name = "old-report-vouches", breaks = "a learner is judged by a report from its time as a learner",
+        file = "src/cluster/core/peers.c",
+        from = "if (member_by_id(c, p->node_id) == NULL) {", to = "if (p->node_id == 0) {",
+        test = "test_quorum", case = "test_former_members_report_is_forgotten",
+    },
+    {
+        name = "predecessor-gets-entries", breaks = "a replaced node stays removed at its successor's address",
+        file = "src/cluster/raft/raft_send.c",
+        from = "p->link_id != m->server_id;", to = "p->link_id == 0;",
+        test = "test_member", case = "test_image_from_before_a_replacement_stays_removed",
+    },
+    {
+        name = "mismatched-leader-stays", breaks = "a leader that finds a mismatch hands over",
+        file = "src/cluster/log/quarantine.c",
+        from = '        cluster_transfer(c, "", NULL, NULL);\n', to = "",
+        test = "test_mismatch", case = "test_leader_that_finds_a_mismatch_hands_over",
+    },
+    {
         name = "slow-vote-times-out", breaks = "an election ends on slow disks",
         file = "src/cluster/raft/election_wait.c",
         from = "wait_ms = 2 * c->driver_state->vote_delay_ms;", to = "wait_ms = 0;",

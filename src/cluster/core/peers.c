@@ -52,13 +52,19 @@ bool peer_send(struct cluster *c, const struct cluster_peer *p, struct buf *b)
 
 bool peer_is_live_voter(const struct cluster *c, const struct cluster_peer *p)
 {
-    return p->member && p->up && p->node_id != c->raft.id && is_voter(c, p->node_id);
+    const bool is_connected = p->up && p->link_id == p->node_id;
+    return p->member && is_connected && p->node_id != c->raft.id && is_voter(c, p->node_id);
 }
 
 void peers_sync(struct cluster *c)
 {
     const struct raft_configuration *conf = &c->raft.configuration;
     for (struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        /* Only a member's report is renewed. An old one would vouch for the next learner there. */
+        if (member_by_id(c, p->node_id) == NULL) {
+            memset(&p->vitals, 0, sizeof p->vitals);
+            p->vitals_ms = 0;
+        }
         p->member = false;
     }
     for (unsigned i = 0; i < conf->n; i++) {

@@ -25,6 +25,8 @@ static void fill_from_peer(struct cluster *c, const struct cluster_peer *p,
     if (!p->up) {
         snprintf(m->why, sizeof m->why, "%.*s", (int)sizeof m->why - 1,
                  p->down_code != 0 ? p->down : "no answer yet");
+    } else if (!m->reachable) {
+        snprintf(m->why, sizeof m->why, "the node at this address has the data of another node ID");
     }
     if (p->vitals_ms != 0) {
         m->vitals = p->vitals;

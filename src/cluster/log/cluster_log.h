@@ -87,8 +87,9 @@ void transfer_run(struct cluster *c);
 uint64_t transfer_choose_target(const struct cluster *c);
 /* The same, but returns 0 unless that voter can lead better than this node. */
 uint64_t transfer_choose_fitter(const struct cluster *c);
-/* Returns true if `p` can lead worse than this node, so that it would give way again at once. */
-bool transfer_would_return(const struct cluster *c, const struct cluster_peer *p);
+/* Returns why `p` can lead worse than this node, as a static text to follow its address, or NULL.
+ */
+const char *transfer_objection(const struct cluster *c, const struct cluster_peer *p);
 /* Returns true if no leadership transfer is in progress. */
 bool transfer_can_start(const struct cluster *c);
 /* Transfers leadership to a voter with a more accurate clock. `median_ms` is the time on which most

@@ -27,16 +27,18 @@ static bool is_in_doubt(const struct cluster *c, const struct cluster_peer *p)
     return p->vitals.mismatch_index != 0 || p->vitals.role == ROLE_QUARANTINED;
 }
 
-/* Ranks a peer, or this node if `p` is NULL. The lower, the better it can lead: with a state in
- * doubt it serves nothing, with a wrong clock it takes no writes, with a failing disk not for long,
- * and draining is only a wish. */
+/* What makes a node a worse leader: draining is only a wish, with a failing disk it leads not for
+ * long, with a wrong clock it takes no writes, and with a state in doubt it serves nothing. */
+enum { UNFIT_DRAINING = 1, UNFIT_DISK = 2, UNFIT_CLOCK = 4, UNFIT_STATE = 8 };
+
+/* Ranks a peer, or this node if `p` is NULL. The lower, the better it can lead. */
 static unsigned unfitness(const struct cluster *c, const struct cluster_peer *p)
 {
     const bool has_bad_disk =
         p != NULL ? p->vitals.disk != 0 : !journal_has_space(c->journal) || appends_hang(c);
     const bool is_draining = p != NULL ? p->vitals.draining != 0 : c->draining;
-    return (is_in_doubt(c, p) ? 8u : 0u) + (clock_is_wrong(c, p) ? 4u : 0u) +
-           (has_bad_disk ? 2u : 0u) + (is_draining ? 1u : 0u);
+    return (is_in_doubt(c, p) ? UNFIT_STATE : 0u) + (clock_is_wrong(c, p) ? UNFIT_CLOCK : 0u) +
+           (has_bad_disk ? UNFIT_DISK : 0u) + (is_draining ? UNFIT_DRAINING : 0u);
 }
 
 /* The choice is not left to libraft, because libraft would pick any voter, even a disconnected one,
@@ -74,9 +76,20 @@ uint64_t transfer_choose_fitter(const struct cluster *c)
     return best != NULL && unfitness(c, best) < unfitness(c, NULL) ? best->node_id : 0;
 }
 
-bool transfer_would_return(const struct cluster *c, const struct cluster_peer *p)
+const char *transfer_objection(const struct cluster *c, const struct cluster_peer *p)
 {
-    return unfitness(c, p) > unfitness(c, NULL);
+    const unsigned rank = unfitness(c, p);
+    if (rank <= unfitness(c, NULL)) {
+        return NULL;
+    }
+    if (rank >= UNFIT_STATE) {
+        return "is quarantined, or its state does not match the log";
+    }
+    if (rank >= UNFIT_CLOCK) {
+        return "has a wrong clock and would transfer leadership back";
+    }
+    return rank >= UNFIT_DISK ? "has a full or hanging disk and would transfer leadership back"
+                              : "is draining and would transfer leadership back";
 }
 
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)

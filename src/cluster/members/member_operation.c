@@ -98,6 +98,19 @@ static const char *obstacle_of(const struct cluster *c, const struct member_op *
     return state->judged_id == op->id && state->obstacle[0] != '\0' ? state->obstacle : NULL;
 }
 
+/* Returns the fault that the new node has reported, or NULL. */
+static const char *learner_fault(struct cluster *c, const struct member_op *op)
+{
+    struct cluster_status status;
+    cluster_status(c, &status);
+    for (size_t i = 0; i < status.members_count; i++) {
+        if (status.members[i].node_id == op->node_id) {
+            return quorum_member_fault(&status.members[i], /*stored_index=*/0);
+        }
+    }
+    return NULL;
+}
+
 /* ---- Recording results ----------------------------------------------------------------------- */
 
 /* Proposes a log entry that stores `op`, the state of the membership change. If no entry can be
@@ -141,9 +154,10 @@ static void set_result(struct member_result *result, uint8_t failed, const char 
 
 /* Sets `result` to the failure of a change whose new node did not become a voter before the
  * deadline. */
-static void set_join_timeout_result(const struct cluster *c, const struct member_op *op,
+static void set_join_timeout_result(struct cluster *c, const struct member_op *op,
                                     struct member_result *result)
 {
+    const char *fault = learner_fault(c, op);
     if (op->kind == CHANGE_REPLACE && member_by_id(c, op->old_id) == NULL) {
         /* The old member has already been removed, as happens when both have the same address. */
         set_result(result, MEMBER_HALF_DONE,
@@ -156,6 +170,10 @@ static void set_join_timeout_result(const struct cluster *c, const struct member
         set_result(result, MEMBER_FAILED,
                    "%s was dropped again, because the cluster would stop (%s)", op->address,
                    obstacle_of(c, op));
+    } else if (fault != NULL) {
+        set_result(result, MEMBER_FAILED,
+                   "%s was dropped again, because %s; the voters are as they were", op->address,
+                   fault);
     } else {
         set_result(result, MEMBER_FAILED,
                    "%s did not catch up in time and was dropped again; the voters are as they were",
@@ -407,8 +425,11 @@ void member_progress(struct cluster *c, const struct member_op *op, struct clust
         st->stage = op->old_id == c->raft.id ? STAGE_HANDING : STAGE_REMOVING;
     } else {
         st->stage = STAGE_LEARNING;
+        const char *fault = learner_fault(c, op);
         if (p != NULL && !p->up) {
             (void)snprintf(st->text, sizeof st->text, "%s cannot be reached now", op->address);
+        } else if (fault != NULL) {
+            (void)snprintf(st->text, sizeof st->text, "%s", fault);
         }
     }
     if (op->step == MEMBER_RUNNING && obstacle_of(c, op) != NULL) {

@@ -25,6 +25,7 @@
 #include "base/mem.h"
 #include "cluster/core/core.h"
 #include "cluster/members/members_state.h"
+#include "cluster/quorum.h"
 
 #define SEND_EVERY_MS       100
 #define GONE_MS             2000
@@ -237,6 +238,18 @@ static bool check_done_locally(struct cluster *c, struct change_request *request
     return request->state.stage == STAGE_DONE;
 }
 
+/* A new leader can continue a logged change. A transfer has no leader during its election, which
+ * takes seconds on slow disks. */
+static bool may_outlast_silence(struct cluster *c, const struct change_request *request)
+{
+    if (request->logged) {
+        return true;
+    }
+    struct quorum_answer answer;
+    const bool has_transfer_begun = request->old_leader[0] != '\0';
+    return has_transfer_begun && quorum_permits(c, &(struct quorum_question){ 0 }, &answer);
+}
+
 static void check_deadlines(struct cluster *c, struct change_request *request)
 {
     uint64_t now = now_ms(c);
@@ -244,11 +257,10 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
     uint64_t silent_ms = now - request->response_ms;
     uint64_t silence_limit_ms = has_leader ? LEADER_SILENT_MS : LEADERLESS_MS;
     /* `logged` means that the change might already be in the log. The leader then gets an extra
-     * GRACE_MS to report the result. Such a request also waits until its deadline if the leader
-     * stops responding, because a new leader can continue the change. */
+     * GRACE_MS to report the result. */
     if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
         fail_after_deadline(request);
-    } else if (silent_ms >= silence_limit_ms && (!request->logged || now >= request->deadline_ms)) {
+    } else if (silent_ms >= silence_limit_ms && (now >= request->deadline_ms || !may_outlast_silence(c, request))) {
         fail_without_leader(request);
     }
 }

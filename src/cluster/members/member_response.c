@@ -263,7 +263,7 @@ static void respond_to_transfer(struct cluster *c, const char *address,
         return;
     }
     const struct cluster_peer *target_peer = target != NULL ? peer_find(c, address) : NULL;
-    if (target != NULL && (target_peer == NULL || !target_peer->up)) {
+    if (target != NULL && (target_peer == NULL || !peer_is_live_voter(c, target_peer))) {
         change_fail(st, ERR_NOTREADY, "specify another voter, or omit the address",
                     "%s cannot be reached from the leader; nothing was changed", address);
         return;
@@ -274,10 +274,10 @@ static void respond_to_transfer(struct cluster *c, const char *address,
                     address);
         return;
     }
-    if (target_peer != NULL && transfer_would_return(c, target_peer)) {
+    const char *objection = target_peer != NULL ? transfer_objection(c, target_peer) : NULL;
+    if (objection != NULL) {
         change_fail(st, ERR_CONFLICT, "see `doctor`, or specify another voter",
-                    "%s has %s and would transfer leadership back; nothing was changed", address,
-                    clock_is_wrong(c, target_peer) ? "a wrong clock" : "a full or hanging disk");
+                    "%s %s; nothing was changed", address, objection);
         return;
     }
     if (voters_count(c) == 1) {

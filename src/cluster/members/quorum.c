@@ -139,7 +139,14 @@ static void explain_cut(const struct voter_sets *t, struct quorum_answer *out)
     }
 }
 
-/* Fills in the sets of `t`, out->reachable, and the fault of the first voter that has one. */
+static void add_fault(struct quorum_answer *out, const char *address, const char *fault)
+{
+    const size_t used = strlen(out->why);
+    (void)snprintf(out->why + used, sizeof out->why - used, "%s%s: %s", used > 0 ? "; " : "",
+                   address, fault);
+}
+
+/* Fills in the sets of `t`, out->reachable, and the voters' faults. */
 static void count_voters(struct cluster *c, const struct quorum_question *q, bool ignores_disks,
                          struct voter_sets *t, struct quorum_answer *out)
 {
@@ -161,8 +168,8 @@ static void count_voters(struct cluster *c, const struct quorum_question *q, boo
         const char *fault = voter_fault(c, q, &m, ignores_disks);
         if (fault == NULL) {
             t->able |= BIT(i);
-        } else if (out->why[0] == '\0') {
-            (void)snprintf(out->why, sizeof out->why, "%s: %s", m.address, fault);
+        } else {
+            add_fault(out, m.address, fault);
         }
     }
     out->reachable += t->has_newcomer;

@@ -162,10 +162,18 @@ static void make_heartbeat(const struct cluster *c, struct raft_message *m)
     m->append_entries = heartbeat;
 }
 
+/* A former member that runs at its successor's address would take the successor's entries as proof
+ * that it is a member again. */
+static bool would_reach_other_node(const struct cluster *c, const struct raft_message *m)
+{
+    const struct cluster_peer *p = peer_find(c, m->server_address);
+    return p != NULL && p->up && p->link_id != m->server_id;
+}
+
 /* Corrects the fields that libraft fills in wrongly. */
 void send_message(struct cluster *c, struct raft_message *m, bool stale)
 {
-    if (sole_voter_must_not_lead(c, m->server_address)) {
+    if (would_reach_other_node(c, m) || sole_voter_must_not_lead(c, m->server_address)) {
         return;
     }
     if (m->type == RAFT_INSTALL_SNAPSHOT) {

@@ -177,6 +177,40 @@ static void test_replace_wiped(void **state)
     }
 }
 
+/* The leader must not take the old identity for the member at its address. */
+static void test_image_from_before_a_replacement_stays_removed(void **state)
+{
+    (void)state;
+    struct world *w = start_members(58, 3, 3);
+    struct node *n = follower(w), *l = world_leader(w);
+    sim_take_image(w->sim, n->address);
+    node_crash(n, SIM_KILL);
+    wipe(n);
+    node_start(n);
+    assert_int_equal(change_member(l, CHANGE_REPLACE, n->address, n->address), 0);
+    world_check(w);
+    node_crash(n, SIM_KILL);
+    sim_put_back(w->sim, n->address);
+    node_start(n);
+    n->outside = true;
+    const uint64_t last = node_status(n).last;
+    sim_run(w->sim, 3000);
+    world_propose(w, 3);
+    assert_int_equal(node_status(n).role, ROLE_REMOVED);
+    assert_int_equal(node_status(n).last, last);
+
+    const struct cluster_status s = node_status(l);
+    assert_non_null(strstr(s.members[s.members_count - 1].why, "another node ID"));
+    struct change_attempt a = change_attempt_new(l, CHANGE_TRANSFER, n->address, "");
+    assert_int_equal(finish_change(&a), ERR_NOTREADY);
+
+    assert_int_equal(change_member(l, CHANGE_REPLACE, n->address, n->address), 0);
+    n->outside = false;
+    world_propose(w, 3);
+    world_check(w);
+    world_free(w);
+}
+
 /* If the new node crashes after the old identity at its address was removed, the result says so,
  * and the suggested add-node command works. */
 static void test_replace_fails_halfway(void **state)
@@ -544,6 +578,7 @@ int main(void)
         cmocka_unit_test(test_remove_would_lose_quorum),
         cmocka_unit_test(test_remove_and_add_repeatedly),
         cmocka_unit_test(test_replace_wiped),
+        cmocka_unit_test(test_image_from_before_a_replacement_stays_removed),
         cmocka_unit_test(test_replace_fails_halfway),
         cmocka_unit_test(test_away_while_others_were_replaced),
         cmocka_unit_test(test_replace_with_another_address),

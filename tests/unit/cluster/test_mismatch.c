@@ -87,10 +87,50 @@ static void test_sound_node_far_behind_salvages_too(void **state)
     world_free(w);
 }
 
+static bool leads(void *n) { return cluster_is_leader(((struct node *)n)->c); }
+
+static bool serves(void *n) { return cluster_local_ready(((struct node *)n)->c, NULL) == 0; }
+
+/* It has stored an entry without learning that it is committed, and its longer log wins the
+ * election. With the old leader down, no majority settles the mismatch. */
+static void test_leader_that_finds_a_mismatch_hands_over(void **state)
+{
+    (void)state;
+    struct world *w = start_members(73, 3, 3);
+    struct error e = { 0 };
+    struct node *old = world_leader(w), *bad = follower(w);
+    damage(bad);
+    struct node *sound = follower(w);
+    sim_isolate(w->sim, sound->address);
+    const uint64_t index = node_status(old).last + 1;
+    assert_int_equal(node_propose(old, &e), 0);
+    while (node_status(bad).last < index) {
+        assert_true(sim_step(w->sim));
+    }
+    node_crash(old, SIM_KILL);
+    sim_heal(w->sim);
+    assert_true(sim_run_until(w->sim, 10000, leads, bad));
+    while (leads(bad)) {
+        assert_int_not_equal(node_propose(bad, &e), 0);
+        assert_true(bad->c->mismatch_index == 0 || !serves(bad));
+        assert_true(sim_now(w->sim) < 60000);
+        sim_run(w->sim, 1);
+    }
+    assert_int_equal(bad->c->mismatch_index, index);
+    assert_ptr_equal(world_wait_leader(w), sound);
+    world_propose(w, 2);
+
+    node_start(old);
+    assert_true(sim_run_until(w->sim, 20000, is_out, bad));
+    world_check(w);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_open_mismatch_keeps_node_out),
+        cmocka_unit_test(test_leader_that_finds_a_mismatch_hands_over),
         cmocka_unit_test(test_mismatch_far_behind_is_settled),
         cmocka_unit_test(test_sound_node_far_behind_salvages_too),
     };

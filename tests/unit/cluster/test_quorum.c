@@ -206,6 +206,46 @@ static void test_only_an_abandoned_change_gives_way(void **state)
     end_world(w);
 }
 
+static void test_failures_name_the_node_at_fault(void **state)
+{
+    (void)state;
+    struct world *w = start_members(716, 3, 4);
+    struct node *leader = world_leader(w), *old = follower(w), *new = &w->nodes[3];
+    quarantine(w, old);
+    node_start(new);
+    fill_disk(w, new);
+    sim_run(w->sim, 2000);
+    assert_fails(change_attempt_new(leader, CHANGE_TRANSFER, old->address, ""), ERR_CONFLICT,
+                 "quarantined");
+    struct change_attempt a =
+        change_attempt_new(leader, CHANGE_REPLACE, old->address, new->address);
+    a.change.timeout_ms = 5000;
+    assert_fails(a, ERR_LIMIT, "d:1: its disk is full");
+
+    assert_int_equal(change_member(leader, CHANGE_REMOVE, old->address, ""), 0);
+    a = change_attempt_new(leader, CHANGE_ADD, old->address, "");
+    a.change.timeout_ms = 5000;
+    assert_fails(a, ERR_LIMIT, "it is quarantined");
+    end_world(w);
+}
+
+/* The node's report from its time as a member says that its disk has space. */
+static void test_former_members_report_is_forgotten(void **state)
+{
+    (void)state;
+    struct world *w = start_members(717, 2, 2);
+    struct node *leader = world_leader(w), *n = follower(w);
+    sim_run(w->sim, 2000);
+    assert_int_equal(change_member(leader, CHANGE_REMOVE, n->address, ""), 0);
+    fill_disk(w, n);
+    sim_run(w->sim, 2000);
+    struct change_attempt a = change_attempt_new(leader, CHANGE_ADD, n->address, "");
+    a.change.timeout_ms = 5000;
+    assert_fails(a, ERR_LIMIT, "its disk is full");
+    propose_at(w, leader);
+    end_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +253,8 @@ int main(void)
         cmocka_unit_test(test_only_link_stays),
         cmocka_unit_test(test_removal_waits_for_a_disk_that_hung_unnoticed),
         cmocka_unit_test(test_full_learner_is_not_promoted_beside_the_only_voter),
+        cmocka_unit_test(test_former_members_report_is_forgotten),
+        cmocka_unit_test(test_failures_name_the_node_at_fault),
         cmocka_unit_test(test_full_cluster_moves_to_larger_disks),
         cmocka_unit_test(test_removing_the_learner_cancels_its_change),
         cmocka_unit_test(test_only_an_abandoned_change_gives_way),

@@ -104,12 +104,26 @@ static void test_leader_resets_the_wait(void **state)
     world_free(w);
 }
 
+static void test_requested_transfer_waits_for_the_election(void **state)
+{
+    (void)state;
+    struct world *w = start_members(22, 3, 3);
+    struct node *leader = world_leader(w), *successor = follower(w);
+    for (unsigned i = 0; i < w->count; i++) {
+        sim_set_disk_latency(w->sim, w->nodes[i].address, SLOW_US);
+    }
+    assert_int_equal(change_member(leader, CHANGE_TRANSFER, successor->address, ""), 0);
+    assert_ptr_equal(world_wait_leader(w), successor);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_bare_majority_elects_and_keeps_a_leader),
         cmocka_unit_test(test_partition_lengthens_no_wait),
         cmocka_unit_test(test_leader_resets_the_wait),
+        cmocka_unit_test(test_requested_transfer_waits_for_the_election),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

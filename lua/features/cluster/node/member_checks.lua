@@ -350,10 +350,14 @@ end
 --- Returns the report row that names the leader, or says that there is none.
 function M.leader(view)
     local status = view.status
-    if status.leader == "" then
+    if status.leader ~= "" then return row("leader", "ok", ("%s in term %d"):format(status.leader, status.term)) end
+    local answer = view.node.quorum {}
+    if answer.reachable < answer.quorum or not answer.why then
         return row("leader", "error", "there is no leader", "start the nodes that `nodes` shows as unreachable")
     end
-    return row("leader", "ok", ("%s in term %d"):format(status.leader, status.term))
+    return row("leader", "error", ("there is no leader (%s)"):format(answer.why),
+        'correct that; a rebuild needs a leader, so if too few nodes are sound, see "Continue with a survivor" in '
+            .. "docs/operate/recover.md")
 end
 
 function M.reporter(view) return row("node", "ok", "this report is from " .. view.status.address) end
