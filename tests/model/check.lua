@@ -9,7 +9,8 @@ local SEARCH = "(rm -rf $FOLDER && mkdir -p $FOLDER && cp tests/model/put_back.p
 ---@field [1] string The name.
 ---@field [2] string The model's switches.
 ---@field breaks? string The law for which spin must find a counterexample. Without it, all laws must hold.
----@field scenario? string The case of tests/unit/cluster that plays the counterexample on the real code.
+---@field scenario? string The case of tests/unit/cluster that plays an exception on the real code.
+---@field mutant? string The entry of tests/mutants that removes the same guard from the real code, and names its case.
 
 ---@type ModelRun[]
 local RUNS = {
@@ -30,26 +31,29 @@ local RUNS = {
         scenario = "test_image_that_has_led_alone_stays_out" },
 
     { "without-asking", "FOUNDERS=1 IMAGES=1 WITHOUT_ASKING", breaks = "keeps_acknowledged_sales",
-        scenario = "test_first_node_does_not_lead_alone" },
+        mutant = "early-copy-leads-alone" },
     { "without-noted-membership", "FOUNDERS=1 IMAGES=1 WITHOUT_NOTED_MEMBERSHIP", breaks = "keeps_acknowledged_sales",
-        scenario = "test_first_node_asks_restarted_nodes" },
+        mutant = "applied-membership-told" },
     { "without-silence", ALONE .. " WITHOUT_SILENCE", breaks = "sound_node_stays_in",
-        scenario = "test_first_node_is_stopped_on_contact" },
+        mutant = "early-copy-stops-others" },
     { "without-commit-check", ALONE .. " WITHOUT_COMMIT_CHECK", breaks = "keeps_lone_sales",
-        scenario = "test_image_that_has_led_alone_stays_out" },
+        mutant = "leader-replaces-lone-sales" },
     { "without-growth-time", ALONE .. " WITHOUT_GROWTH_TIME", breaks = "keeps_lone_sales",
-        scenario = "test_image_that_has_led_alone_stays_out" },
+        mutant = "snapshot-replaces-lone-sales" },
     { "without-stored-quarantine", ALONE .. " WITHOUT_STORED_QUARANTINE", breaks = "diverged_node_stays_out",
-        scenario = "test_image_that_has_led_alone_stays_out" },
+        mutant = "quarantine-forgotten" },
     { "without-campaign-ban", ALONE .. " WITHOUT_CAMPAIGN_BAN", breaks = "diverged_node_stays_out",
-        scenario = "test_open_mismatch_keeps_node_out" },
+        mutant = "mismatch-campaigns" },
     { "without-second-opinion", ALONE .. " WITHOUT_SECOND_OPINION", breaks = "diverged_node_stays_out",
-        scenario = "test_follower_does_not_confirm_itself" },
+        mutant = "follower-confirms-itself" },
     { "without-passed-answer", ALONE .. " WITHOUT_PASSED_ANSWER", breaks = "majority_settles_mismatch",
-        scenario = "test_mismatch_far_behind_is_settled" },
+        mutant = "passed-entry-unanswered" },
     { "without-several-voters", ALONE .. " WITHOUT_SEVERAL_VOTERS", breaks = "old_image_closes_nothing",
-        scenario = "test_report_of_lone_writes_closes_nothing" },
+        mutant = "lone-writes-close-sales" },
 }
+
+local is_mutant = {}
+for _, mutant in ipairs(dofile "tests/mutants/init.lua") do is_mutant[mutant.name] = true end
 
 local function shell(line)
     local pipe = assert(io.popen(line .. " 2>&1"))
@@ -66,6 +70,7 @@ local function check(run, shows_steps)
     if run.scenario and not shell(("grep -rq 'cmocka_unit_test(%s)' tests/unit/cluster"):format(run.scenario)) then
         return false, "there is no scenario " .. run.scenario
     end
+    if run.mutant and not is_mutant[run.mutant] then return false, "there is no mutant " .. run.mutant end
     local optimization = run.breaks and "-O0" or "-O2" -- A counterexample takes less time than the compiler.
     local _, output = shell((SEARCH:gsub("$(%u+)", { FOLDER = folder, SWITCHES = switches, LEVEL = optimization })))
     local broken, states = output:match "assertion violated (%S+)", output:match "(%S+) states, stored"

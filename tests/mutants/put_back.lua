@@ -13,6 +13,13 @@ return {
         test = "test_put_back", case = "test_snapshot_spares_sale_behind_later_entries",
     },
     {
+        name = "leader-replaces-lone-sales", breaks = "no leader's entry replaces what an old image has sold",
+        file = "src/cluster/raft/raft_receive.c",
+        from = "if (contradicts_commit(c, &m->append_entries)) {",
+        to = "if (contradicts_commit(c, &m->append_entries) && false) {",
+        test = "test_put_back", case = "test_image_that_has_led_alone_stays_out",
+    },
+    {
         name = "applied-membership-told", breaks = "a node that has just started stops an old image from leading",
         file = "src/cluster/raft/sole_voter.c",
         from = "            return index;", to = "            break;",
