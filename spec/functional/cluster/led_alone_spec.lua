@@ -78,6 +78,14 @@ describe("a first node that has sold alone from an old image", function()
         assert.matches('"status":"degraded"', health)
     end)
 
+    it("is named as the reason if the others cannot elect a leader without it", function()
+        c:stop(3)
+        local row = process.wait_for("the reason", 60, function() return doctor_row("leader", "is quarantined") end)
+        assert.matches("Continue with a survivor", row.advice)
+        c:start(3)
+        sell(2, "A4")
+    end)
+
     it("is rebuilt although its profile has no other node, and keeps its sale aside", function()
         local cluster_id = c:must(2, "status").cluster
         c:stop(1)
@@ -100,7 +108,7 @@ describe("a first node that has sold alone from an old image", function()
         assert.matches("book +" .. lone_order, sales)
         local _, restored, problem = process.run { cluster.usher, "restore", "--until", "end", "--dry-run", "--file",
             c.config, "--data", c.dir .. "/restored" }
-        assert.matches("orders_live +3", restored .. problem)
+        assert.matches("orders_live +4", restored .. problem)
 
         local status, _, refusal = process.run { cluster.usher, "recover", aside, "--address", c.nodes[1].address,
             "--copied" }

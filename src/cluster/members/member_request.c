@@ -260,7 +260,8 @@ static void check_deadlines(struct cluster *c, struct change_request *request)
      * GRACE_MS to report the result. */
     if (now >= request->deadline_ms + (request->logged ? GRACE_MS : 0)) {
         fail_after_deadline(request);
-    } else if (silent_ms >= silence_limit_ms && (now >= request->deadline_ms || !may_outlast_silence(c, request))) {
+    } else if (silent_ms >= silence_limit_ms &&
+               (now >= request->deadline_ms || !may_outlast_silence(c, request))) {
         fail_without_leader(request);
     }
 }
