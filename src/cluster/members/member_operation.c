@@ -172,8 +172,9 @@ static void set_join_timeout_result(struct cluster *c, const struct member_op *o
                    obstacle_of(c, op));
     } else if (fault != NULL) {
         set_result(result, MEMBER_FAILED,
-                   "%s was dropped again, because %s; the voters are as they were", op->address,
-                   fault);
+                   "%s did not catch up in time (%s) and was dropped again; the voters are as they "
+                   "were",
+                   op->address, fault);
     } else {
         set_result(result, MEMBER_FAILED,
                    "%s did not catch up in time and was dropped again; the voters are as they were",
