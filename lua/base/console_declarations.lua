@@ -13,12 +13,12 @@ local feature_files = require "base.feature_files"
 --- They are separated by spaces. "Order" and "Event" stand for the columns of those types.
 ---@field csv_key? string The field by which a row is known to fit these columns. The default is the first column.
 ---@field csv_parts? string The command that returns the file of its option --csv in parts.
----@field confirm? { [1]: string, option?: string, arguments?: integer, dry_run?: boolean } An interactive user must
---- confirm the command. The text is its effect, with WHAT for its first argument. If `option` is set, only that option
---- needs a confirmation, and if `arguments` is, only that number of positional arguments.
---- With `dry_run`, the result of a dry run is shown before the prompt.
----@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person at a terminal what the command needs, and
---- returns the options that say so. It does not run with --yes, or with another format than tables.
+--- A person must confirm the command (console/gate.lua). The text is its effect, with WHAT for its first argument. If
+--- `option` is set, only that option needs a confirmation, and if `arguments` is, only that number of positional
+--- arguments. The first argument `unless` needs none. With `dry_run`, a dry run is shown before the question.
+---@field confirm? { [1]: string, option?: string, arguments?: integer, unless?: string, dry_run?: boolean }
+---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person what the command needs, and returns the
+--- options that say so. It does not run with --yes.
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, and so does the dry run of a script that declares 0.8.
 ---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.

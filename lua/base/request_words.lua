@@ -13,6 +13,7 @@ M.COMMON_OPTIONS = { "request", "dry_run", "min_index", "local", "linearizable" 
 ---@field prefix string "--NAME=" if the last word has that form, and otherwise "".
 ---@field text string The rest of that word, or "" for an option without a value.
 ---@field is_bare? boolean Whether it is an option without a value.
+---@field is_literal? boolean Whether it follows `--`.
 ---@field argument? table The argument's definition, or nil if the command has no such argument.
 
 ---@class MatchedLine
@@ -73,6 +74,7 @@ function M.match(words, first, positionals, option_of)
                 item.position, item.text, item.is_bare = at, value or "", not value
                 line.options[item.option] = item.text
             else
+                item.is_literal = line.literal_from ~= nil
                 table.insert(line.given, word)
                 if not (line.next and line.next.many) then line.next = positionals[#line.given + 1] end
             end
@@ -130,6 +132,17 @@ function M.read(definition, words, unknown)
     end)
 end
 
+--- Returns the position of the option --yes if it is the client's, which the command itself does not have.
+---@param definition table The command, as `commands` lists it.
+---@param words string[]
+---@return integer?
+function M.client_yes(definition, words)
+    for _, item in ipairs(M.read(definition, words).items) do
+        if item.option == "--yes" and item.is_bare and not item.argument then return item.position end
+    end
+    return nil
+end
+
 --- Returns the values in a request. The word after an unknown option counts as that option's value.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[] The command's name and its arguments.
@@ -142,12 +155,25 @@ function M.values(definition, words)
     return values
 end
 
---- Returns a message and a hint if an option has taken another one as its value. An empty variable would otherwise turn
---- `--reason $WHY --dry-run` into a real write.
+--- Returns the option that a word was, before a mail or a word processor replaced its hyphens by long dashes.
+local function with_hyphens(word)
+    local name = word:match "^[-\xE2][^=]*" or ""
+    local plain = name:gsub("\xE2\x80[\x90-\x95]", "-"):gsub("\u{2212}", "-")
+    local bare = plain ~= name and plain:match "^%-+(%a[%w_-]*)$"
+    return bare and "--" .. bare:gsub("_", "-")
+end
+
+--- Returns a message and a hint if an option has become a value. An empty variable would otherwise turn
+--- `--reason $WHY --dry-run` into a real write, and so would a long dash in place of the hyphens.
 ---@param item RequestValue
 ---@param is_option fun(name: string): any
 ---@return string? message, string? hint
 function M.swallowed(item, is_option)
+    local meant = item.prefix == "" and not item.is_literal and with_hyphens(item.text)
+    if meant and is_option(meant) then
+        return ("%s has a long dash in place of hyphens"):format(item.text),
+            ("type %s; if it is a value, put it after -- or ="):format(meant)
+    end
     local name = item.argument and item.position > item.from and item.text:find "^%-" and M.split_option(item.text)
     if not (name and is_option((name:gsub("_", "-")))) then return nil end
     return ("%s needs a value, but the option %s follows it"):format(item.option, name),

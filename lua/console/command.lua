@@ -1,6 +1,7 @@
 --- Implements `usher COMMAND ARG...`, which sends one command to the cluster and prints its response.
 local backup = require "console.machine.backup_download"
 local cluster = require "console.connection.cluster"
+local gate = require "console.gate"
 local host = require "base.host"
 local native = require "console.native"
 local option_values = require "console.option_values"
@@ -70,19 +71,20 @@ end
 
 -- ---- Running the command ---------------------------------------------------------------------
 
---- Asks the user to confirm a dangerous command. The option --yes skips the question, and is removed from `words`.
-local function confirm(printer, connection, words)
-    local question, yes_position = line_help().confirm_words(words)
-    local mode = line_help().before_words(words)
-    if yes_position then
-        table.remove(words, yes_position)
-    elseif question and mode ~= "none" and program.can_ask(io.stdout) then
-        if mode == "show" then
-            local dry_run = program.join(words, { "--dry-run" })
-            printer:print(remaining_steps(connection, dry_run, connection:stream(dry_run, printer:hooks())))
-        end
-        if not program.confirm(io.stdout, question) then program.fail("CANCELED", "canceled; nothing was done") end
+--- Asks what the command needs. Returns the words with the answers, and without the client's option --yes.
+local function past_gate(printer, connection, words)
+    local has_person = gate.has_person()
+    if not (has_person or program.has_option(words, "--yes")) then return words end
+    local definition = require "console.connection.definition_of"(connection, words[1]) or { name = "", args = {} }
+    local function try_out()
+        local trial = program.join({ words[1], "--dry-run" }, program.from(words, 2))
+        printer:print(remaining_steps(connection, trial, connection:stream(trial, printer:hooks())))
     end
+    local way = { connection = connection, printer = printer, try_out = try_out }
+    local answers = has_person and gate.pass(way, definition, words) or {}
+    local yes = request_words.client_yes(definition, words)
+    if yes then table.remove(words, yes) end
+    return program.join({ words[1] }, answers, program.from(words, 2))
 end
 
 --- Ctrl-C ends the process, except during a membership change. The user is then told what becomes of that change.
@@ -111,12 +113,6 @@ local function check_raise(connection, words)
         program.fail("CONFLICT", ("%s runs an older version; nothing was changed"):format(status.address),
             "upgrade and start every node first")
     end
-end
-
-local function ask(prompt)
-    io.stdout:write(prompt)
-    io.stdout:flush()
-    return io.stdin:read "l"
 end
 
 --- Returns the words without --columns. A list is shortened only if running the command again can show the rest.
@@ -156,11 +152,7 @@ local function response_to(o, printer, typed)
     option_values.check(o, connection, typed[1])
     convert_amounts(connection, words, typed)
     words = choose_columns(printer, connection, words)
-    if program.can_ask(io.stdout) then
-        local options = require("console.dialogue").run(printer, connection, words, ask)
-        words = program.join({ words[1] }, options, program.from(words, 2))
-    end
-    confirm(printer, connection, words)
+    words = past_gate(printer, connection, words)
     check_raise(connection, words)
     local file = program.has_option(words, "--csv") and require "console.output.csv_parts"(printer, connection, words)
     if file then return file end

@@ -66,6 +66,8 @@
 ---@field files fun(bundle?: string): table<string, any>
 ---
 --- Processes. `argv` starts with the program's name.
+--- Runs a program in the terminal, in a process group of its own that cannot be suspended. Tells whether it succeeded.
+---@field run_apart fun(argv: string[]): boolean
 --- Runs this binary, and returns its exit status.
 ---@field run_usher fun(argv: string[], stdout_to_stderr?: boolean, no_input?: boolean): integer
 --- Starts this binary in the background, with its output appended to `log` and the environment variable `variable` set
@@ -90,11 +92,11 @@
 --- If the size is unknown, it returns `default_columns` or 80, and 24.
 ---@field terminal_size fun(file: file*, default_columns?: integer): columns: integer, rows: integer
 --- Returns the mode of standard input, if that is a terminal.
----@field terminal_mode fun(): userdata?
+---@field terminal_mode fun(): mode: userdata?, has_echo: boolean?
 ---@field restore_terminal fun(mode?: userdata)
 --- Makes keys available at once and without echo. Ctrl-C raises SIGINT, or is a key until `restore_terminal`.
----@field disable_echo fun(is_ctrl_c_a_key?: boolean)
----@field enable_echo fun() Makes the terminal show what is typed, and deliver whole lines.
+--- Unless it `keeps_returns`, a carriage return arrives as a newline.
+---@field disable_echo fun(is_ctrl_c_a_key?: boolean, keeps_returns?: boolean)
 --- Returns "" at the end of the input. Returns nil after `ms` (-1 is never), a signal, or input on `other_descriptor`.
 ---@field read_byte fun(ms: integer, other_descriptor?: integer): string?
 --- Waits for input and returns up to `bytes` of it, or "" at its end. It bypasses the file's buffer, and fails after a

@@ -1,4 +1,4 @@
---- What the subcommands of `usher` share: errors and exit statuses, options, and questions to the user.
+--- What the subcommands of `usher` share: errors and exit statuses, options, and output to the user.
 ---
 --- A subcommand fails by raising a Problem. The exit status is then 2 for the code BADARG, and otherwise 1.
 local native = require "console.native"
@@ -178,22 +178,8 @@ end
 ---@return boolean
 function M.wants_color() return (os.getenv "NO_COLOR" or "") == "" and (os.getenv "TERM" or "dumb") ~= "dumb" end
 
---- Tells whether a person can see a question on `out` and answer it.
----@param out file*
-function M.can_ask(out) return native.is_terminal(io.stdin) and native.is_terminal(out) end
-
---- Prints a question on `out`, and tells whether the answer is yes.
----@param out file*
----@param question string
----@param input? file* The default is standard input.
-function M.confirm(out, question, input)
-    local mode = native.terminal_mode()
-    native.enable_echo() -- The console turns it off while a statement runs.
-    out:write(safe_text.lines(question))
-    out:flush()
-    local answer = (input or io.stdin):read "l" or ""
-    native.restore_terminal(mode)
-    return answer:find "^[yY]" ~= nil
-end
+--- Tells whether the line editor can work, which needs terminals for standard input and output.
+---@return boolean
+function M.can_edit() return native.is_terminal(io.stdin) and native.is_terminal(io.stdout) end
 
 return M

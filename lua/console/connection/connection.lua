@@ -36,6 +36,7 @@ local INCONCLUSIVE = { IO = true, UNREACHABLE = true, NOQUORUM = true, NOTREADY 
 --- A connection to a cluster, which a `<close>` variable can hold. Responses are JSON.
 ---@class Connection: NodeLink
 ---@field timeout_ms integer
+---@field profile? string The one that the user has named.
 ---@field before_sending? fun(is_resent?: boolean) Called with the session open. If it raises a Problem, the line or
 --- script is not sent.
 ---@field aftermath? function Only a ScratchLink has it.
@@ -228,6 +229,12 @@ function Connection:call(words) return run_command(self, words, {}, attempt_call
 ---@return string
 function Connection:stream(words, hooks) return run_command(self, words, hooks, attempt_stream) end
 
+--- Opens a second connection to the same node, as the same user.
+---@return Connection
+function Connection:another()
+    return M.open { addresses = { self:address() }, user = self.login.user, password = self.login.password }
+end
+
 --- Saves a verified backup as a new file, and returns the node's description of it.
 ---@param file string
 ---@param option? "--stale"|"--temporary"
@@ -292,13 +299,13 @@ function Connection:run_script(script, hooks)
 end
 
 --- Connects to the first node that can be reached.
----@param to table With the fields `addresses`, `user` and `password` of an Invocation.
+---@param to table With the fields `addresses`, `user`, `password` and `profile` of an Invocation.
 ---@param timeout_ms? integer The time for one command with its retries.
 ---@return Connection
 function M.open(to, timeout_ms)
     local connection = setmetatable({ addresses = program.join(to.addresses), at = 1, session_count = 0,
-        stale_streams = 0, login = { user = to.user, password = to.password }, timeout_ms = timeout_ms or TIMEOUT_MS },
-        Connection)
+        stale_streams = 0, login = { user = to.user, password = to.password }, timeout_ms = timeout_ms or TIMEOUT_MS,
+        profile = to.profile }, Connection)
     connection:connect()
     return connection
 end

@@ -192,7 +192,7 @@ local history = {}
 
 --- Returns the next line of input, or nil at its end.
 local function read_line()
-    if program.can_ask(io.stdout) then return require("console.editor.reader").line("(debug) ", history) end
+    if program.can_edit() then return require("console.editor.reader").line("(debug) ", history) end
     return io.read "l"
 end
 
@@ -202,7 +202,7 @@ return function(session)
     local prompt, last_motion = { session = session, frame = 1 }, nil
     commands.info(prompt, "")
     if not session:location() then return end
-    if program.can_ask(io.stdout) then show "Type `help` for the commands." end
+    if program.can_edit() then show "Type `help` for the commands." end
     show_position(session)
     for line in read_line do
         local word, rest = line:match "^%s*(%S*)%s*(.-)%s*$"

@@ -20,7 +20,7 @@ function M.byte(ms, other_descriptor)
         local bytes, byte = {}, native.read_byte(ms, other_descriptor)
         while byte and byte ~= "" do bytes[#bytes + 1], byte = byte, native.read_byte(0) end
         if not bytes[1] then return byte end
-        burst, taken = table.concat(bytes), 0
+        burst, taken = table.concat(bytes):gsub("\r\n", "\r"), 0
     end
     taken = taken + 1
     return burst:sub(taken, taken)

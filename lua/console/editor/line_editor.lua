@@ -12,6 +12,7 @@ local native = require "console.native"
 local program = require "console.program"
 local prompt = require "console.editor.prompt"
 local reader = require "console.editor.reader"
+local screens = require "console.editor.screen"
 local tab_key = require "console.prompt.tab_key"
 local words = require "console.words"
 
@@ -27,6 +28,7 @@ local SPLIT_BYTES_MAX = 4000 -- A longer block is colored as Lua, because splitt
 ---@field profile string The profile to show in the prompt, or "".
 ---@field is_read_only? boolean Whether the prompt says so.
 ---@field shell_mode? userdata The terminal's mode before the console started.
+---@field has_node boolean Whether a node runs in this process.
 ---@field idle_interrupts? integer How often Ctrl-C was pressed at an empty prompt since the last other key.
 ---@field draft? string The text with which the next block starts.
 ---@field status_due_ms number
@@ -105,14 +107,14 @@ function Editor:ask(question, typed)
     return outcome == "entered" and answer or nil
 end
 
---- Asks a question that the user has not expected, so no line of an unmarked paste can be its answer.
+--- Like `ask`, but no line of an unmarked paste can be the answer.
 ---@param question string
----@return boolean
-function Editor:confirm(question)
+---@return string?
+function Editor:ask_anew(question)
     local burst = keys.swap_burst ""
-    local answer = (self:ask(question) or ""):lower():match "^%s*(.-)%s*$"
+    local answer = self:ask(question)
     keys.swap_burst(burst)
-    return answer == "y" or answer == "yes"
+    return answer
 end
 
 --- Opens `file` in the user's editor, or `draft` if `file` is "". Returns the saved text, or "".
@@ -121,7 +123,7 @@ end
 ---@return string
 function Editor:edit(file, draft)
     native.restore_terminal(self.shell_mode)
-    local text, problem = program.try(require "console.editor.external", file, draft)
+    local text, problem = program.try(require "console.editor.external", file, draft, self.has_node)
     native.disable_echo()
     return text or error(problem)
 end
@@ -160,9 +162,11 @@ end
 ---@param node_stop? lightuserdata
 ---@return Editor
 function M.open(connection, profile, node_stop)
-    local editor = setmetatable({ connection = connection, profile = profile, shell_mode = native.terminal_mode(),
+    local shell_mode, has_echo = native.terminal_mode()
+    screens.shows_input = not has_echo
+    local editor = setmetatable({ connection = connection, profile = profile, shell_mode = shell_mode,
         terminal = native.open_terminal(node_stop), status_due_ms = 0, seen = {}, history = {},
-        history_path = history_file.find() }, Editor)
+        history_path = history_file.find(), has_node = node_stop ~= nil }, Editor)
     for _, statement in ipairs(editor.history_path and history_file.load(editor.history_path) or {}) do
         editor:remember(statement)
     end

@@ -44,6 +44,7 @@ local function press(options, buffer, screen, key)
     local action = bindings[key] or ""
     if action == "delete_or_exit" and buffer.text == "" then return "ended" end
     if action == "new_line" and not options.is_complete then return end
+    if action == "enter" and buffer.search and buffer.search.has_failed then action = "cancel_search" end
     buffer:apply(action)
     if action == "interrupt" then return "interrupted" end
     if action == "enter" then
@@ -62,7 +63,8 @@ end
 ---@return string text, "entered"|"interrupted"|"ended" outcome, boolean has_keys
 function M.read(terminal, options)
     native.clear_interrupts()
-    native.disable_echo()
+    native.disable_echo(false, true)
+    local _ <close> = setmetatable({}, { __close = function() native.disable_echo() end })
     local screen <close>, buffer = screens.open(terminal), buffers.new(options.history or {})
     if options.text then buffer:apply("insert", options.text) end
     local function is_interrupted() return native.was_interrupted() or terminal:events() end

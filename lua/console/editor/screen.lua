@@ -10,6 +10,9 @@ local text_width = require "console.output.text_width"
 
 local M = {}
 
+--- Whether a dumb terminal shows what is typed by itself. Emacs's shell does, and says so by turning echo off.
+M.shows_input = false
+
 local MORE = "...> "
 local HINT_GAP, HINT_COLUMNS_MIN = 2, 8
 local MARK_PASTES, UNMARK_PASTES = "\27[?2004h", "\27[?2004l"
@@ -28,6 +31,7 @@ local ERASE_DOWN = "\r\27[C\27[J\r\27[K"
 ---@field is_dumb boolean
 ---@field top integer The first row of the text that is on the screen.
 ---@field drawn? { text: string, cursor?: integer, columns: integer, layout: ScreenLayout, output: string }
+---@field prompted? integer With `shows_input`, the line whose prompt was written last.
 ---@field resumptions integer
 ---@field log_lines integer
 local Screen = {}
@@ -51,12 +55,17 @@ local function hint_text(hint, free)
     return (" "):rep(HINT_GAP + free - text_width.of(hint)) .. hint
 end
 
---- A terminal wraps its lines again when its width changes.
+--- When the width changes, tmux and screen wrap their lines again. Other terminals may not, and a row that is left over
+--- is better than an erased row of the output above.
 local function to_first_row(screen, columns)
     local drawn = screen.drawn
     if not drawn then return "" end
-    local layout = drawn.columns == columns and drawn.layout or lay_out(drawn.text, drawn.cursor, columns)
-    return moved(layout.row - screen.top, "A")
+    local row = drawn.layout.row
+    if drawn.columns ~= columns then
+        local term, wrapped = os.getenv "TERM" or "", lay_out(drawn.text, drawn.cursor, columns).row
+        row = (term:find "^tmux" or term:find "^screen") and wrapped or math.min(row, wrapped)
+    end
+    return moved(row - screen.top, "A")
 end
 
 local function rows_output(screen, view, layout, columns, height)
@@ -92,15 +101,23 @@ end
 --- After Ctrl-Z or a log line of this process's node, the text is drawn again below the other output.
 local function notice_others(screen)
     local _, resumptions, log_lines = screen.terminal:events()
-    if resumptions ~= screen.resumptions then native.disable_echo() end
+    if resumptions ~= screen.resumptions then native.disable_echo(false, true) end
     if resumptions ~= screen.resumptions or log_lines ~= screen.log_lines then start(screen) end
     screen.resumptions, screen.log_lines = resumptions, log_lines
+end
+
+--- Writes the prompt once for each line, and none of the text.
+local function draw_prompt(screen, view)
+    local lines = select(2, view.text:gsub("\n", "")) + 1
+    if lines ~= screen.prompted then screen.terminal:write(lines == 1 and view.prompt or MORE) end
+    screen.prompted = lines
 end
 
 --- Writes nothing if the screen already shows this view.
 ---@param view ScreenView
 function Screen:draw(view)
     notice_others(self)
+    if self.is_dumb and M.shows_input then return draw_prompt(self, view) end
     local columns, height = native.terminal_size(io.stdout)
     if self.is_dumb then columns = columns - 1 end
     local drawn, text = self.drawn, with_prompts(view.prompt, not self.is_dumb and view.colored or view.text, columns)
@@ -123,8 +140,8 @@ end
 ---@param ending string
 function Screen:finish(view, ending)
     self:draw { prompt = view.prompt, text = view.text, colored = view.colored }
-    self.terminal:write(ending .. "\n")
-    self.drawn = nil
+    if ending ~= "" or not self.prompted then self.terminal:write(ending .. "\n") end
+    self.drawn, self.prompted = nil, nil
 end
 
 --- The text is erased first, because a terminal may keep the old screen, and show it again when the window grows.

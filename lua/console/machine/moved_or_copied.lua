@@ -59,7 +59,7 @@ function M.answer(o, directory, reason)
             "leave out --moved; to make the copy live, start it and run `usher promote`")
     end
     if o.moved or is_copied then return o.moved and "moved" or "copied" end
-    if not reason or is_copy or o.no_console or o.yes or not program.can_ask(io.stdout) then return nil end
+    if not reason or is_copy or o.no_console or o.yes or not program.can_edit() then return nil end
     program.say(reason .. "\n" .. QUESTION)
     local answer
     repeat

@@ -1,4 +1,5 @@
 --- The rehearsal with which `policy deploy` and `plugin install` begin: its summary, and what stops them.
+local gate = require "console.gate"
 local host = require "base.host"
 local program = require "console.program"
 local verdict = require "node.rehearsal.verdict"
@@ -197,8 +198,8 @@ function M.before_rollback(connection, kind, args)
         program.join({ "usher:" .. kind, "rollback", "--check" }, others))
     local warnings = json and host.json.decode(json).warnings or {}
     for _, warning in ipairs(warnings) do program.note("warning: " .. warning) end
-    local may_ask = #others == #args and program.can_ask(io.stderr)
-    if warnings[1] and may_ask and not program.confirm(io.stderr, "Roll back anyway? [y/N] ") then
+    local may_ask = #others == #args and gate.has_person()
+    if warnings[1] and may_ask and not gate.confirm(connection, "Roll back anyway?") then
         program.fail("DENIED", "nothing was rolled back")
     end
 end

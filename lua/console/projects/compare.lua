@@ -1,6 +1,7 @@
 --- Runs the comparison of two policies for `policy diff`, `policy deploy` and `apply`: it reads what is needed from the
 --- folder and the cluster, keeps the time, and shows the progress. The search itself is in usher/test/compare.lua.
 local declared = require "base.console_declarations"
+local gate = require "console.gate"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
@@ -18,7 +19,7 @@ M.OPTION = { "compare", "bool", for_client = true,
 --- Tells whether a deployment compares: for a person who watches it, or on request.
 ---@param o Invocation
 ---@return boolean
-function M.is_wanted(o) return o.compare or not o.no_test and program.can_ask(io.stderr) end
+function M.is_wanted(o) return o.compare or not o.no_test and gate.has_person() end
 
 --- Returns the Lua files beside a policy that belong to it, with its specs. They are read, and not run.
 ---@param path string

@@ -20,6 +20,7 @@ local function without_redirection(text)
     local at = text:match "^%s*>>?%s*()%S"
     return at and text:sub((select(2, command_line.word_at(text, at))))
 end
+M.without_redirection = without_redirection
 
 --- With the final newline, an unclosed quote is a mistake, and not a reason to wait for more.
 local function kind_of(text)
@@ -64,20 +65,6 @@ function M.split(text, is_command)
         end
     end
     return list
-end
-
---- Returns the first syntax error, with its line in the block. A line that has the form of a command has none, because
---- an earlier statement may add that command.
----@param statements BlockStatement[]
----@return string?
-function M.syntax_error(statements)
-    for _, statement in ipairs(statements) do
-        local code = without_redirection(statement.text) or statement.text
-        local word = code:match "^%s*([%w_:-]+) +[^%s=(][^\n]*$" or code:match "^%s*([%w_:-]+)%s*$"
-        if statement.kind == "invalid" and (not word or lua_source.KEYWORDS[word]) then
-            return (select(2, load(("\n"):rep(statement.line - 1) .. code:gsub("^%s*=", "return "), "=console", "t")))
-        end
-    end
 end
 
 -- ---- Local variables -------------------------------------------------------------------------

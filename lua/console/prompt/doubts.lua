@@ -1,6 +1,7 @@
 --- Keeps a line from writing something that the user did not mean: with an unexpected nil, or with a variable that
 --- a failed line has not replaced (docs/program/console.md#after-a-mistake).
 local bytecode = require "checker.bytecode"
+local gate = require "console.gate"
 local json = require("base.host").json
 local line_help = require "console.prompt.line_help"
 local program = require "console.program"
@@ -47,6 +48,8 @@ end
 ---@field undefined string[] The undefined names that it has read, and that the user has not been asked about.
 ---@field widened? string Describes a selector that was nil, unless the user has been asked about it.
 ---@field rejections? string[] The warnings about its rejected writes.
+---@field answers? string[] The options that its questions have added, if it has passed the gate.
+---@field has_returned? boolean Whether it has ended at a `return` inside a statement.
 ---@field has_result? boolean
 ---@field stops_pipe? boolean It could not be parsed, names no command, or has lost its session.
 ---@field refusal? Problem Why the console has not confirmed its write.
@@ -75,7 +78,7 @@ function M.check_write(session, command)
     end
     if not doubts[1] or not session.editor then return end
     program.note("warning: " .. table.concat(doubts, ", and "))
-    if not session.editor:confirm(("Send `%s` anyway? [y/N] "):format(command)) then
+    if not gate.confirm(session.connection, ("Send `%s` anyway?"):format(command)) then
         program.fail("DENIED", ("canceled; `%s` was not sent"):format(command))
     end
     running.undefined, running.widened = {}, nil

@@ -1,8 +1,7 @@
---- Helps the user to type a console line. It provides hints, prompts for missing arguments, confirms dangerous
---- commands, and keeps secrets out of the history. This module runs in the client. The node parses each line again, so
---- the parsing here does not determine how a command is executed.
+--- Helps the user to type a console line. It provides hints, prompts for missing arguments, and keeps secrets out of
+--- the history. This module runs in the client. The node parses each line again, so the parsing here does not determine
+--- how a command is executed.
 local command_line = require "base.command_line"
-local declared = require "base.console_declarations"
 local home_folder = require "console.prompt.home_folder"
 local line_masking = require "console.prompt.line_masking"
 local line_values = require "console.prompt.line_values"
@@ -22,6 +21,10 @@ function M.define(list)
         for _, alias in ipairs(definition.aliases or {}) do by_name[alias] = definition end
     end
 end
+
+--- Returns the definitions by their names and aliases.
+---@return table<string, table>
+function M.commands() return by_name end
 
 -- ---- Words ------------------------------------------------------------------------------
 
@@ -285,68 +288,21 @@ function M.asks_many(line)
     return argument and argument.many
 end
 
--- ---- Confirmation of dangerous commands ----------------------------------------------------
-
--- The options whose value is skipped when looking for a dangerous command's first argument. They are listed here
--- because the command definitions are not available when a command is run from the shell.
-local DANGEROUS_OPTIONS = { args = { { name = "timeout", option = true, type = "duration" },
-    { name = "after", option = true, type = "string" }, { name = "kind", option = true, type = "string" } } }
-
---- Returns the `confirm` that is declared for a command's name as it was typed, or nil.
-local function danger_of(name) return declared.command(((name or ""):lower():gsub("^usher:", ""))).confirm end
-
---- Parses a command that might need confirmation, such as `drain`. Returns the first positional argument, the set
---- of option names that appear in `words`, and the number of positional arguments.
-local function dangerous_arguments(words)
-    local matched = request_words.read(DANGEROUS_OPTIONS, words)
-    return matched.given[1], matched.options, #matched.given
-end
-
---- Returns the confirmation prompt for a command, or nil if it needs none. `danger` is the result of `danger_of`.
-local function confirmation_prompt(danger, words)
-    local what, used, count = dangerous_arguments(words)
-    -- Some commands are dangerous only with a certain option.
-    if not danger or danger.option and not used["--" .. danger.option] then return nil end
-    if danger.arguments and count ~= danger.arguments then return nil end
-    what = what or "(unspecified)"
-    local template = danger[1]
-    -- The replacement is a function, because gsub would treat a "%" in a replacement string as an escape.
-    local consequence = template:gsub("WHAT", function() return what end)
-    return ("This will %s. Continue? [y/N] "):format(consequence)
-end
-
---- Returns two values: the confirmation prompt for a console line (nil if it needs none), and the line without --yes.
----@return string? question, string line
-function M.confirm(line)
-    local _, without_redirection = M.redirection(line)
-    local command = without_redirection or line
-    local definition = command_of(command)
-    if not definition or help_of(command) then return nil, line end
-    local words = M.words(command)
-    -- Some commands define their own option --yes. For those, the console does not prompt and does not remove --yes.
-    local defines_yes
-    for _, argument in ipairs(definition.args) do defines_yes = defines_yes or argument.name == "yes" end
-    local danger = danger_of(definition.name)
-    if defines_yes then return nil, line end
-    for _, at in ipairs((select(3, command_line.split(line)))) do
-        if line:find("^%-%-%s", at) then break end
-        local after = line:match("^%-%-yes()%f[%s\0]", at)
-        if after then return nil, line:sub(1, at - 1):gsub("%f[%s]%s+$", "") .. line:sub(after) end
+--- Returns a line without the client's --yes, and with these options after its command's name.
+---@param line string
+---@param options string[]
+---@return string
+function M.amended(line, options)
+    local command = line:find "^%s*>" and select(2, M.redirection(line)) or line
+    local definition, words, _, starts = command_of(command), command_line.split(command)
+    if not definition then return line end
+    local redirection, yes = line:sub(1, #line - #command), request_words.client_yes(definition, words)
+    if yes then
+        local _, after = word_at(command, starts[yes])
+        command = command:sub(1, starts[yes] - 1):gsub("%f[%s]%s+$", "") .. command:sub(after)
     end
-    return confirmation_prompt(danger, words), line
-end
-
---- Returns a confirmation prompt if the shell arguments `words` form a dangerous command, and otherwise nil. If `words`
---- includes --yes, returns nil and the index of --yes, so that the caller can remove that argument.
-function M.confirm_words(words)
-    local danger = danger_of(words[1])
-    -- These commands have their own option --yes, which the caller must not remove.
-    local name = words[1]:lower()
-    if name:find "install%-plugin$" or name:find "change%-plugin$" and words[3] == "rollback" then return nil end
-    for i = 2, #words do
-        if words[i] == "--yes" then return nil, i end
-    end
-    return confirmation_prompt(danger, words)
+    local name, rest = command:match "^(%s*%S+)(.*)$"
+    return redirection .. table.concat({ name, table.unpack(options) }, " ") .. rest
 end
 
 -- ---- Membership changes ----------------------------------------------------------------------
@@ -357,27 +313,6 @@ local function has_argument(words, word)
         if words[i] == word then return true end
     end
     return false
-end
-
---- Decides how the console asks the user to confirm a command. `words` is the command line as a list. Returns:
---- - "show" if the console should first do a dry run, to show what the command would do.
---- - "none" if the command is harmless and needs no confirmation.
---- - nil for the usual prompt.
-function M.before_words(words)
-    local name = words[1] and words[1]:lower()
-    if has_argument(words, "--yes") then return nil end -- The caller skips the confirmation prompt for --yes.
-    if has_argument(words, "--dry-run") then return "none" end
-    if name == "drain" and dangerous_arguments(words) == "off" then return "none" end -- `drain off` is harmless.
-    local danger = danger_of(name)
-    return danger and danger.dry_run and confirmation_prompt(danger, words) and "show" or nil
-end
-
---- Decides how to ask for confirmation of a console line. Returns "show" if the console should first show a dry run,
---- "none" if no confirmation is needed, and nil for the usual prompt.
-function M.before(line)
-    local definition = command_of(line)
-    if not definition or help_of(line) then return nil end -- The command is unknown, or the line only asks for help.
-    return M.before_words { definition.name, table.unpack(M.words(line), 2) }
 end
 
 local CHANGES = { ["add-node"] = true, ["remove-node"] = true, ["replace-node"] = true }
@@ -420,29 +355,25 @@ local PRINTED_TICKET_CODE = "%f[%w]" .. ("%w%w%w%w%w"):rep(4, "%-") .. "%f[%W]"
 --- Decides whether a line goes into the console's history. Returns "file" and the text to write if the line may be
 --- saved in the history file. Returns "session" if it may be kept only in memory, and nil if it must not be kept.
 function M.keep(line)
-    -- Never keep a line with the word `auth`. Users of redis-cli may type `auth USER PASSWORD` or
-    -- `hello 3 auth USER PASSWORD` out of habit.
-    if line:lower():find("%f[%w]auth%f[%W]") then return nil end
-    -- As in a shell, a leading space keeps a line out of the history. So does any mention of a password or secret.
-    if line:find("^%s") or line:lower():find("passw", 1, true) or line:lower():find("secret", 1, true) then
-        return nil
-    end
-    -- The checks below examine the line without its output redirection. The history gets the whole line, `typed`.
+    if line:find "^%s" then return nil end -- As in a shell.
     local typed = line
-    local _, without_redirection = M.redirection(line)
-    line = without_redirection or line
-    -- Voucher and ticket codes must not be written to the history file. The patterns match the option --code, the Lua
-    -- fields `code =` and `codes =`, the command `scan`, and commands such as `set-code`.
-    if line:find("%-%-code") or line:find("codes?%s*=") or line:find("^[%w:]*scan%s") or line:find("^[%w:]+%-code%s")
-    then return "session" end
-    if line:find(PRINTED_TICKET_CODE) then return "session" end
-    local definition = command_of((line:gsub("^usher:", "")))
+    line = select(2, M.redirection(line)) or line
+    local definition, code = command_of(line), line:gsub("^=", "return ")
+    local is_lua = not definition and (load(code, "", "t") or load("return " .. code, "", "t"))
+    local verdict = is_lua and line_masking.judge_lua(code, by_name)
+    if verdict == "secret" or not is_lua and line_masking.mentions_secret(typed) then return nil end
+    if verdict or line:find(PRINTED_TICKET_CODE) then return "session" end
+    if is_lua then return "file", typed end
+    -- Voucher and ticket codes follow --code, `code=`, the command `scan`, and commands such as `set-code`.
+    if line:find "%-%-code" or line:find "codes?%s*=" or line:find "^[%w:]*scan%s" or line:find "^[%w:]+%-code%s" then
+        return "session"
+    end
     if definition then
         -- Masking counts words from the command's name, so a leading `> FILE` must not be passed to it.
         local prefix_length = typed:find "^>" and #typed - #line or 0
         return "file", typed:sub(1, prefix_length) .. masked(typed:sub(prefix_length + 1), definition)
     end
-    if line_masking.looks_personal(line, by_name) then return "session" end
+    if line_masking.looks_personal(line) or line_masking.judge_lua(line, by_name) then return "session" end
     return "file", typed
 end
 

@@ -10,6 +10,7 @@ local backup = require "console.machine.backup_download"
 local behaviours = require "base.behaviours"
 local cluster = require "console.connection.cluster"
 local doubts = require "console.prompt.doubts"
+local gate = require "console.gate"
 local home_folder = require "console.prompt.home_folder"
 local host = require "base.host"
 local line_amounts = require "console.prompt.line_amounts"
@@ -24,9 +25,9 @@ local own_node = require "console.connection.own_node"
 local own_words = require "console.words"
 local printers = require "console.output.printer"
 local program = require "console.program"
-local questions = require "console.prompt.unanswered_questions"
 local read_only = require "console.prompt.read_only"
 local request_words = require "base.request_words"
+local returns = require "console.prompt.returns"
 local script_file = require "console.scripts.file"
 local time_notes = require "console.output.time_notes"
 
@@ -56,6 +57,7 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field is_telling? boolean Whether the line that is being sent is the one that does so.
 ---@field timing? boolean
 ---@field first_line? integer The line of the piped input in which the current statement starts.
+---@field helpers? string[] The Lua statements of the start-up files.
 ---@field is_starting? boolean Whether a start-up file is running.
 ---@field usual_format? string The output format, while a line has chosen another.
 ---@field output? file* The file that `> FILE` redirects this statement to.
@@ -310,6 +312,26 @@ local function without_output_options(session, line)
     return flag and line:gsub("%S+", function(name) return name .. " " .. flag end, 1) or line
 end
 
+--- Asks what a command needs, and returns the line to send. Piped lines before version 0.8 are sent as they are.
+local function past_gate(session, line, hooks)
+    if not (session.typed or session:refuses_questions()) then return line end
+    if not session:knows_commands() then
+        session.connection:open_session()
+        line_help.define(host.json.decode(session.connection:definitions()))
+    end
+    local definition = line_help.command_of(line)
+    if not definition then return line end
+    local function try_out()
+        local trial = line_help.amended(line, { "--dry-run" })
+        if not finish(trial, run_on_node(session, trial, hooks)) then error { text = "", status = program.FAILED } end
+    end
+    local way = { connection = session.connection, printer = session.printer, try_out = try_out,
+        refuses = not session.typed }
+    local can_write = session.scratch or not session.is_read_only
+    session.running.answers = can_write and gate.pass(way, definition, (line_help.words(line))) or {}
+    return line_help.amended(line, session.running.answers)
+end
+
 --- Runs a statement, and tells whether it succeeded. An incomplete one is kept until the next line arrives.
 local function run_statement(session, statement)
     if #statement > STATEMENT_BYTES_MAX then
@@ -323,7 +345,8 @@ local function run_statement(session, statement)
     if words then
         status, problem = run_backup(session, words)
     elseif not status then
-        status, problem = run_on_node(session, without_output_options(session, statement), hooks)
+        local line = past_gate(session, without_output_options(session, statement), hooks)
+        status, problem = run_on_node(session, returns.watch(line, session.running, hooks), hooks)
     end
     if problem and session.first_line then count_from(session.first_line, problem) end
     if status or session.exit_status then return finish(statement, status, problem) end
@@ -425,13 +448,13 @@ local function check_values(session, line)
     if definition and is_write then doubts.check_write(session, definition.name) end
 end
 
---- After `set output`, people expect `set timing on`. In a file it stores a key, as it always has.
-local function without_set_timing(session, line)
-    local switch = line:match "^%s*set%s+timing%s+(%a+)%s*$"
-    if switch ~= "on" and switch ~= "off" then return line end
-    program.note((session.typed and "timing is %s; to store a key of that name, type `usher:set`"
-        or "this stores the key `timing`; the console's own switch is `timing %s`"):format(switch))
-    return session.typed and "timing " .. switch or line
+--- After `set output`, people expect `set timing on` and `set read-only on`. In a file, such a line stores a key.
+local function without_set(session, line)
+    local name, switch = line:match "^%s*set%s+([%l-]+)%s+(%a+)[%s;]*$"
+    if name ~= "read-only" and not (name == "timing" and (switch == "on" or switch == "off")) then return line end
+    program.note((session.typed and "this means `%s %s`; to store a key of that name, type `usher:set`"
+        or "this stores a key; the console's own switch is `%s %s`"):format(name, switch))
+    return session.typed and ("usher:%s %s"):format(name, switch) or line
 end
 
 local function may_write(session, line)
@@ -451,11 +474,10 @@ local function run_line(session, line)
     if own_lines.is_expression(session, line) then line = "= " .. line end
     if session.cached and may_write(session, line) then session:drop_cached() end
     if line:find(" --help", 1, true) then load_commands(session) end -- A user's command may have this option.
-    local succeeded = own_lines.run(session, without_set_timing(session, line))
+    local succeeded = own_lines.run(session, without_set(session, line))
     if succeeded ~= nil then return succeeded end
     local expanded, convert_typed = line_amounts.convert(session, session:expanded(line_help.as_help(line) or line))
     if convert_typed then session.running.saved = convert_typed(session.running.text) end
-    if session:refuses_questions() then expanded = questions.refuse(session, expanded) end
     if line:find(" $", 1, true) then check_values(session, expanded) end
     return run_statement(session, expanded)
 end
@@ -515,7 +537,9 @@ function Session:feed(line)
     if self.statement == "" then
         end_redirection(self, succeeded)
         doubts.finish(self, succeeded)
-        if succeeded and not was_scratch then own_lines.remember(self, self.running.saved or statement) end
+        local saved, answers = self.running.saved or statement, self.running.answers
+        if answers then saved = line_help.amended(saved, answers) end
+        if succeeded and not was_scratch then own_lines.remember(self, saved) end
         -- `timing on` and `timing off` are not timed themselves.
         if was_timing and self.timing and line:find "%S" then
             program.note(("time: %.1f ms"):format(native.now_ms() - start_ms - self.printer.paged_ms))
@@ -555,6 +579,14 @@ function Session:run(statement)
     return false
 end
 
+--- Tells whether the statement of a block that has just succeeded has ended that block.
+---@param statement BlockStatement
+---@return boolean
+function Session:has_returned(statement)
+    if statement.kind ~= "statement" or not statement.text:find("return", 1, true) then return false end
+    return self.running.has_returned or select(2, returns.find(statement.text)) ~= nil
+end
+
 -- ---- The input -------------------------------------------------------------------------------
 
 local function end_input(session)
@@ -567,7 +599,7 @@ local function run_commands(session, lines)
     for _, line in ipairs(lines) do
         session:feed(line)
         end_input(session)
-        if session.failed or session.leave then return end
+        if session.failed or session.leave or session.running.has_returned then return end
     end
 end
 
@@ -588,6 +620,8 @@ local function run_pipe(session)
             return program.note(("stopped at line %d; no later line was run"):format(number))
         elseif not succeeded and not session.leave then
             program.note(("line %d has failed"):format(session.first_line))
+        elseif session.running.has_returned then
+            return program.note(("returned at line %d; no later line was run"):format(session.first_line))
         end
     end
     end_input(session)

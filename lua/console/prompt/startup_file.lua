@@ -18,7 +18,11 @@ end
 --- Returns the number of the line that has failed, if any.
 local function run_lines(session, text)
     for _, statement in ipairs(blocks.statements(text, command_test(session.connection))) do
-        if not session.leave and not session:run(statement) then return statement.line end
+        if not session:run(statement) then return statement.line end
+        if statement.kind == "statement" and not session.scratch then
+            table.insert(session.helpers, statement.code or statement.text)
+        end
+        if session.leave or session:has_returned(statement) then return nil end
     end
 end
 
@@ -43,7 +47,7 @@ end
 return function(session)
     local status = json.decode(session.connection:ask("USHER.PROMPT", PROFILE_MS).text or "{}")
     local chosen, of_node = session.o.profile_name, status and status.profile
-    session.is_starting = true
+    session.is_starting, session.helpers = true, {}
     run_file(session, "consolerc")
     if chosen then run_file(session, "consolerc-" .. chosen) end
     if of_node and of_node ~= chosen then run_file(session, "consolerc-" .. of_node) end

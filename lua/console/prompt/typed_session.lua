@@ -1,16 +1,18 @@
---- Runs the blocks that a person types in the console. It asks for missing arguments and for confirmation, keeps the
---- history, and handles `edit`.
+--- Runs the blocks that a person types in the console. It asks for missing arguments, keeps the history, and handles
+--- `edit`.
+local behaviours = require "base.behaviours"
+local block_mistakes = require "console.prompt.block_mistakes"
 local blocks = require "console.prompt.blocks"
 local command_test = require "console.prompt.command_test"
-local dialogue = require "console.dialogue"
+local gate = require "console.gate"
 local keys = require "console.editor.keys"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
-local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
 local own_lines = require "console.prompt.own_lines"
 local program = require "console.program"
+local version = require "node.scripts.version"
 
 local CANCELED = "canceled; nothing was done"
 
@@ -35,48 +37,21 @@ local function complete_arguments(editor, line)
     return line
 end
 
---- Asks the user to confirm a dangerous command, and returns the line without --yes. Returns nil if the user declines,
---- or if the dry run of a membership change fails.
-local function confirm(session, editor, line)
-    local mode = line_help.before(line)
-    if mode == "none" or local_lines.subcommand(line) then return line end -- A subcommand asks its own questions.
-    if session.is_read_only and not session.scratch then return (select(2, line_help.confirm(line))) end
-    if mode == "show" and not session:feed(line .. " --dry-run") then return nil end
-    local question, without_yes = line_help.confirm(line)
-    if not question then return without_yes or line end
-    if (editor:ask(question) or ""):find "^[yY]" then return line end
-    program.say(CANCELED)
-end
-
---- Returns a line with the options that the dialogue of its command adds.
-local function with_answers(session, editor, line)
-    local command = select(2, line_help.redirection(line)) or line
-    local name = command:match "^%s*([%w:_-]+)%s+[%w-]"
-    if not (name and dialogue.of(name)) or session.scratch or session.is_read_only then return line end
-    local options = dialogue.run(session.printer, session.connection, (line_help.words(session:expanded(command))),
-        function(prompt) return editor:ask(prompt) end)
-    if not options[1] then return line end
-    local _, last = line:find(command:match "^%s*%S+%s+%S", 1, true)
-    return line:sub(1, last - 1) .. table.concat(options, " ") .. " " .. line:sub(last)
-end
-
 --- Tells whether a statement has succeeded. The answers to its questions are added to its text, for the history.
 local function run_statement(session, editor, statement)
     editor:follow(session.connection)
     if statement.code or statement.problem then return session:run(statement) end
     local line = line_help.without_semicolon(statement.text)
     local completed, canceled = complete_arguments(editor, line)
-    local answered = not canceled and with_answers(session, editor, completed)
-    local confirmed = answered and confirm(session, editor, answered)
-    statement.text = answered == completed and confirmed or completed
-    if confirmed then return session:run { text = confirmed } end
+    statement.text = line_help.amended(completed, {}) -- A line from the history asks again.
+    if not canceled then return session:run { text = completed } end
     session:give_up(line)
     return false
 end
 
---- A block is kept only where each of its statements may be, and nowhere if it starts with a space.
-local function remember(editor, statements)
-    local texts, saved, is_kept, is_saved = {}, {}, not statements[1].text:find "^ ", true
+--- Adds statements to the history as one block, and returns that. It is kept only where each of them may be.
+local function remember(editor, statements, is_private)
+    local texts, saved, is_kept, is_saved = {}, {}, true, true
     for i, statement in ipairs(statements) do
         local indent, text = statement.text:match "^(%s*)(.*)"
         local where, masked = line_help.keep(text)
@@ -84,36 +59,65 @@ local function remember(editor, statements)
         is_kept, is_saved = is_kept and where ~= nil, is_saved and where == "file"
     end
     local block = table.concat(texts, "\n")
+    if is_private then return block end
     if is_kept then editor:remember(block, is_saved and table.concat(saved, "\n") or nil) end
+    if not is_saved then
+        program.note(("note: this may hold a secret or personal data, so the history %s")
+            :format(is_kept and "file leaves it out" or "leaves it out"))
+    end
     return block
 end
 
---- Runs the statements of a block until one fails, and returns the block as it belongs in the history.
-local function run_block(session, editor, block)
-    local statements = blocks.statements(block, command_test(session.connection))
-    local mistake = statements[2] and blocks.syntax_error(statements)
-    if mistake then
-        program.report { code = "BADARG", message = mistake, hint = "nothing was run, and Up brings the block back" }
-        session:give_up(block)
-        keys.discard_burst()
-        return remember(editor, statements)
-    end
+--- Runs statements until one fails or returns. The result is the position of the first that remains to be done.
+---@return integer?
+local function run_statements(session, editor, statements)
     for i, statement in ipairs(statements) do
-        local succeeded = is_blank(statement.text)
+        local succeeded, following = is_blank(statement.text), statements[i + 1]
         local function run() succeeded = run_statement(session, editor, statement) end
         if not succeeded and program.status_of(run) ~= program.DONE then session:give_up(statement.text) end
-        if session.leave then break end
-        if not succeeded or statements[i + 1] and native.was_interrupted() then
-            if statements[i + 1] then
-                program.note(("stopped at line %d; no later line was run"):format(statement.line))
+        if session.leave then return nil end
+        local has_returned = succeeded and session:has_returned(statement)
+        if not succeeded or has_returned or following and native.was_interrupted() then
+            if following then
+                program.note(("%s at line %d; no later line was run")
+                    :format(has_returned and "returned" or "stopped", statement.line))
             end
             if keys.discard_burst() then program.say "the rest of the pasted text was discarded" end
-            break
+            if has_returned then return nil end
+            return succeeded and i + 1 or i
         end
     end
+    return nil
+end
+
+--- Runs a block, and returns what Up offers next. That leaves out what has run before a failure, because Enter would
+--- repeat its writes.
+local function run_block(session, editor, block)
+    local statements = blocks.statements(block, command_test(session.connection))
+    local is_private = block:find "^ "
+    local mistake = statements[2] and block_mistakes(statements, session.scratch ~= nil)
+    if mistake then
+        program.report(mistake)
+        program.note "nothing was run, and Up brings the block back"
+        session:give_up(block)
+        keys.discard_burst()
+        return remember(editor, statements, is_private)
+    end
+    local rest = run_statements(session, editor, statements)
     local warning = not session.scratch and line_help.forgotten(block)
     if warning then program.note(warning) end
-    return remember(editor, statements)
+    if rest and rest > 1 then
+        local last = statements[rest].line - 1
+        program.note(last == 1 and "line 1 has run, so Up offers only the rest"
+            or ("lines 1 to %d have run, so Up offers only the rest"):format(last))
+        remember(editor, table.move(statements, 1, rest - 1, 1, {}), is_private)
+    end
+    local failed = rest and statements[rest]
+    if failed and failed.code then
+        program.note(("the Lua from line %d on shares a local, so it ran as one statement; check what it did before "
+            .. "the failure"):format(failed.line))
+    end
+    return remember(editor, table.move(statements, rest or 1, #statements, 1, {}), is_private)
 end
 
 --- Returns the latest statement that defines `name`, with the locals that it uses.
@@ -124,6 +128,12 @@ local function definition_of(session, editor, name, entered)
         local definition = has_name and blocks.definition(texts[i], name, command_test(session.connection))
         if definition then return definition end
     end
+end
+
+--- Tells whether a file is a script that `run` would preview, and not console lines with that declaration.
+local function is_previewed_script(path, text)
+    if not behaviours.has(version.declared_in(text), "late_run_options") then return false end
+    return path:find "%.lua$" ~= nil or load((text:gsub("^#[^\n]*", "")), "", "t") ~= nil
 end
 
 --- Handles the line `edit [NAME|FILE]`, and returns the block to run instead. `entered` has the earlier blocks.
@@ -145,6 +155,7 @@ local function edited(session, editor, line, entered)
         keys.discard_burst()
         return ""
     end
+    if is_previewed_script(word, text) then text = line_help.add("usher:run", (word:gsub("^%-", "./-"))) end
     if text ~= "" then program.say(editor:colored(keys.printable(text))) end
     io.stdout:flush()
     return text
@@ -156,6 +167,7 @@ return function(session)
     local o, entered = session.o, {}
     local editor <close> = line_editor.open(session.connection, o.profile_name or "", o.node_stop)
     session.printer.paged, session.editor, editor.is_read_only = true, editor, session.is_read_only
+    gate.editor = editor
     program.say(("usher %s, connected to %s.\nType `help` for commands, Tab to complete, Ctrl-D to exit%s.")
         :format(native.version, session.connection:address(), o.node_stop and " (node keeps running)" or ""))
     editor:connect()

@@ -292,7 +292,7 @@ end
 --- Runs Lua code in one transaction. Returns its `values`, each as `{ value = ... }`, and the `assigned` globals.
 ---@param body string
 ---@param variables string The globals that it can read, as JSON.
----@return { values: table[], assigned: table }
+---@return { values: table[], assigned: table, printed: string[] }
 function Copy:transact(body, variables)
     if self.user.guest then
         program.fail("NOPERM", "a guest can send only the commands for guests", "type `as admin` to use `tx`")

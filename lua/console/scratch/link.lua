@@ -110,6 +110,16 @@ function Link:open(o)
     return about_moment
 end
 
+--- Runs the Lua of the start-up files without output. A statement that cannot work in a copy is left out.
+---@param helpers string[]
+function Link:add_helpers(helpers)
+    local _ <close> = self:need_copy():begin "the start-up files"
+    for _, code in ipairs(helpers) do
+        local _, problem = program.try(self.script.run, self.script, code, { on_frame = function() end }, {})
+        if problem then program.note("warning: the copy lacks a start-up statement: " .. tostring(problem.message)) end
+    end
+end
+
 local function ask_for_purge(link)
     link.watcher = link.watcher or native.connect(link.o, ASK_MS)
     return json.decode(link.watcher:call { "usher:policy", "download", "purge" }).purge

@@ -11,6 +11,7 @@ local native = require "console.native"
 local output_options = require "console.output_options"
 local program = require "console.program"
 local request_words = require "base.request_words"
+local returns = require "console.prompt.returns"
 local tokens_of = require "console.scratch.tokens"
 
 -- These describe the console itself, or never end.
@@ -100,11 +101,11 @@ local function lua_code(script, text)
     script.has_lua = true
     if code:find "^usher%s*[\"'(]" then return code end
     if load("return " .. code, "", "t") then return ("run_step(%s%s)"):format(code:gsub(";$", ""), newline) end
-    for _, token in ipairs(tokens) do
-        -- At the prompt, `return` and a local variable end with their statement.
-        if token.text == "return" and not (tokens[1].text == "function" and token.depth > 0) then
-            return ("run_step((function()\n%s\nend)())"):format(code)
-        end
+    -- At the prompt, a final `return` only shows its values, and a local variable ends with its statement.
+    local _, final = returns.find(code)
+    if final then
+        local values = lua_source.without_comments(code:sub(final + #"return")):match "^%s*(.-)[%s;]*$"
+        code = ("%srun_step(%s)"):format(code:sub(1, final - 1), values)
     end
     for _, token in ipairs(tokens) do
         if token.text == "local" and token.depth == 0 then return ("do\n%s\nend"):format(code) end
@@ -140,9 +141,8 @@ return function(session, path)
     end
     line_help.define(host.json.decode(session.connection:definitions()))
     local script, lines, notes = { typed = session.typed, variables = {}, arguments = {} }, {}, {}
-    for i, statement in ipairs(session.done or {}) do
-        local is_preview = statement == (session.done[i + 1] or "") .. " --dry-run" -- That of a confirmation.
-        local code, left_out = code_of(script, is_preview and "" or statement)
+    for _, statement in ipairs(session.done or {}) do
+        local code, left_out = code_of(script, statement)
         lines[#lines + 1], notes[#notes + 1] = code, left_out
     end
     if not lines[1] then program.fail("NOTFOUND", "no command or Lua statement has succeeded yet") end
@@ -154,7 +154,7 @@ return function(session, path)
     end
     local keep = (used._1 or used._2 or used._3) and "_, _1, _2, _3 = value, value, _1, _2" or "_ = value"
     -- Typed Lua has run without the declaration, or has its own.
-    local text = HEADER:format(run, script.has_lua and "" or 'usher "0.7"\n', keep) .. (used.as_words and WORDS or "")
+    local text = HEADER:format(run, script.has_lua and "" or 'usher "0.8"\n', keep) .. (used.as_words and WORDS or "")
         .. (used.as_text and TEXT or "") .. "\n" .. body
     local folder, name = path:match "^(.*)/([^/]*)$"
     files.create(folder or ".", name or path, text)

@@ -10,7 +10,12 @@ local globals = _ENV
 return function(make_policy, locals, compile)
     return function(spec)
         local function run(tx, req)
-            local variables, assigned = json.decode(req.variables), {}
+            local variables, assigned, printed = json.decode(req.variables), {}, json.list {}
+            variables.print = variables.print or function(...)
+                local texts = table.pack(...)
+                for i = 1, texts.n do texts[i] = tostring(texts[i]) end
+                printed[#printed + 1] = table.concat(texts, "\t")
+            end
             setmetatable(assigned, { __index = function(_, name)
                 if variables[name] ~= nil then return variables[name] end
                 if locals[name] ~= nil then return locals[name] end
@@ -26,7 +31,7 @@ return function(make_policy, locals, compile)
             end
             local values = json.list {}
             for i = 1, results.n do values[i] = { value = results[i] } end
-            return { values = values, assigned = assigned }
+            return { values = values, assigned = assigned, printed = printed }
         end
         local extended = {}
         for key, value in pairs(spec) do extended[key] = value end

@@ -105,6 +105,7 @@ local function transact(self, code)
         if value ~= nil then given[name] = with_aliases(json.decode(text), value) end
     end
     local response, values = self.copy:transact(code, json.encode(given)), {}
+    for _, line in ipairs(response.printed) do self.globals.print(line) end
     for name, value in pairs(response.assigned) do self.variables[name] = self.adapt(value) end
     for i, one in ipairs(response.values) do values[i] = self.adapt(one.value) end
     return table.unpack(values, 1, #response.values)

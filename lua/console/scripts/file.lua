@@ -57,7 +57,6 @@ function M.of_line(line, check_live)
     line = options.for_script(line, source)
     if check_live and not line.dry_run then check_live() end
     local script = M.read(line.words, line.dry_run, source)
-    if not line.must_declare then require "console.scripts.older_options"(line, script) end
     script.line = line
     return script
 end

@@ -1,5 +1,6 @@
 --- Guesses from its text which options a script for a version before 0.8 has. These guesses must not change, because
 --- released scripts depend on them (docs/reference/older-forms.md).
+local gate = require "console.gate"
 local lua_source = require "base.lua_source"
 local native = require "console.native"
 local program = require "console.program"
@@ -38,9 +39,10 @@ end
 
 --- Keeps a misplaced or misspelled option, such as --dry-run, from causing real writes. A script may have one of that
 --- name itself.
+---@param connection Connection
 ---@param line RunCommandLine
 ---@param script ScriptFile
-return function(line, script)
+return function(connection, line, script)
     local passed = line.passed or {}
     if not passed[1] or line.dry_run then return end
     local code = code_of(script)
@@ -53,8 +55,8 @@ return function(line, script)
     line.misplaced = not is_own and line.late or nil
     program.note(("warning: %s after the script's name is only passed to the script; you may mean `usher run %s ...`")
         :format(line.late, line.late))
-    if is_own and line.late ~= "--dry-run" or not program.can_ask(io.stderr) then return end
-    if not program.confirm(io.stderr, "Run the script, with real writes? [y/N] ") then
+    if is_own and line.late ~= "--dry-run" or not gate.has_person() then return end
+    if not gate.confirm(connection, "Run the script, with real writes?") then
         error({ text = "nothing was changed\n", status = program.FAILED }, 0)
     end
     line.misplaced, line.unknown = nil, line.unknown ~= line.late and line.unknown or nil

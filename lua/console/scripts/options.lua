@@ -1,6 +1,7 @@
 --- Parses the options of `run`, and passes them to the script's node.
 local behaviours = require "base.behaviours"
 local crypto = require("base.codecs").crypto
+local gate = require "console.gate"
 local json = require("base.host").json
 local program = require "console.program"
 local syntax = require "console.syntax"
@@ -132,7 +133,7 @@ end
 function M.attach(line, script, more)
     local limits, copy = { writes = line.max_writes, money = line.max_money }, require("base.collections").copy(script)
     local options = { work = work_of(line, script), resume = line.resume, again = line.again, review = line.review,
-        can_ask = program.can_ask(io.stderr), limits = next(limits) and limits, yes = line.yes,
+        can_ask = gate.has_person(), limits = next(limits) and limits, yes = line.yes,
         files = file_names(line), misplaced = line.misplaced, unknown = line.unknown, element = line.element,
         must_declare = (line.must_declare or {})[1] and line.must_declare }
     for name, value in pairs(more or {}) do options[name] = value end

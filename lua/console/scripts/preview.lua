@@ -1,6 +1,6 @@
 --- Answers the frame `approve` of a paused script. It runs the script once more, silently and on a copy of the state,
 --- shows what that has changed, and asks.
-local connections = require "console.connection.connection"
+local gate = require "console.gate"
 local json = require("base.host").json
 local native = require "console.native"
 local new_samples = require "console.scripts.samples"
@@ -11,6 +11,7 @@ local progress_line = require "console.output.progress_line"
 local review = require "console.scripts.review"
 local script_queries = require "features.export.script_queries"
 local script_streams = require "console.scripts.streams"
+local text_width = require "console.output.text_width"
 
 local TIME_MAX_MS = 20000
 local TOO_LONG = ("it takes longer than %d seconds; --review waits for all of it"):format(TIME_MAX_MS // 1000)
@@ -39,8 +40,7 @@ end
 
 ---@param preview Preview
 local function execute(preview, o, paused, script, tapes)
-    local connection <close> = connections.open { addresses = { paused:address() }, user = paused.login.user,
-        password = paused.login.password }
+    local connection <close> = paused:another()
     local trial, started_ms = options.attach(script.line, script, { preview = true }), native.now_ms()
     trial.dry_run = true
     local streams <close> = script_streams.new(trial, NO_PRINTER, nil, tapes)
@@ -80,7 +80,8 @@ local function show(preview, notes)
     parts[#parts + 1] = preview.failure and "Then the script fails: " .. printable(preview.failure)
     parts[#parts + 1] = preview.doubt and ("The preview is incomplete: %s."):format(printable(preview.doubt))
     for _, note in ipairs(notes) do table.insert(parts, (printable(note))) end
-    program.note(table.concat(parts, "\n"))
+    local text, screen = table.concat(parts, "\n"), gate.screen()
+    gate.tell(native.is_terminal(screen) and text_width.wrap_lines(text, (native.terminal_size(screen))) or text)
 end
 
 local function has_effect(preview)
@@ -114,5 +115,5 @@ return function(o, paused, script, tapes, request)
     end
     local start = request.may_repeat and "Start from the beginning, which may repeat writes" or "Run it"
     local bound = agreed and "and stop before it does more than this" or "although it may do more than is shown"
-    return { yes = review.confirm(("%s, %s?"):format(start, bound)), agreed = agreed }
+    return { yes = gate.confirm(paused, ("%s, %s?"):format(start, bound)), agreed = agreed }
 end

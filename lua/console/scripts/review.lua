@@ -1,7 +1,7 @@
 --- Sums up a preview or the dry run of `run --review`, and asks whether to make the real one.
+local gate = require "console.gate"
 local json = require("base.host").json
 local money = require "usher.money"
-local native = require "console.native"
 local program = require "console.program"
 
 local M = {}
@@ -76,30 +76,13 @@ function M.summary(amounts, subject, titles)
     return table.concat(lines, "\n")
 end
 
---- Standard input may belong to the script, so a question can also use the terminal itself.
-local function own_terminal()
-    return native.is_terminal(io.stderr) and not native.is_terminal(io.stdin) and io.open "/dev/tty" or nil
-end
-
----@return boolean
-function M.can_ask()
-    local terminal <close> = own_terminal()
-    return terminal ~= nil or program.can_ask(io.stderr)
-end
-
----@param question string
----@return boolean
-function M.confirm(question)
-    local terminal <close> = own_terminal()
-    return program.confirm(io.stderr, question .. " [y/N] ", terminal) and not native.was_interrupted()
-end
-
 --- Raises a Problem unless the user agrees.
-function M.ask()
-    if not M.can_ask() then
+---@param connection Connection
+function M.ask(connection)
+    if not gate.has_script_person() then
         program.fail("CONFLICT", "there is no terminal to ask at, so nothing was changed", "add --yes after --review")
     end
-    local is_agreed = M.confirm "Run it, and stop before it does more than this?"
+    local is_agreed = gate.confirm(connection, "Run it, and stop before it does more than this?")
     if not is_agreed then error({ text = "nothing was changed\n", status = program.FAILED }, 0) end
 end
 

@@ -1,5 +1,6 @@
 --- Runs a script on a node, serves its input and files, and follows its writes.
 local cluster = require "console.connection.cluster"
+local gate = require "console.gate"
 local json = require("base.host").json
 local native = require "console.native"
 local options = require "console.scripts.options"
@@ -16,7 +17,7 @@ local function has_no_writes(count) return count.made + count.open == 0 and not 
 --- A run keeps the limits that were options, also those of earlier attempts. Only a person's approval lifts them.
 local function needs_approval(line, is_at_limit)
     if not (line.must_declare and is_at_limit) then return false end
-    return (line.max_writes or line.max_money or line.resume) ~= nil or not line.yes and review.can_ask()
+    return (line.max_writes or line.max_money or line.resume) ~= nil or not line.yes and gate.has_script_person()
 end
 
 --- Returns the options with which the rest of a run is allowed.
@@ -78,7 +79,7 @@ local function aftermath(script, count, is_lost, run, o)
     end
     if count.open > 0 then parts[#parts + 1] = ("%d more may have been"):format(count.open) end
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
-    if run and needs_approval(script.line, is_at_limit) and not review.can_ask() then
+    if run and needs_approval(script.line, is_at_limit) and not gate.has_script_person() then
         return ("%s; nothing is undone\nto see the rest and finish it, run this at a terminal: %s\n"
             .. "without a terminal, put a higher --max-writes or --max-money in place of --review")
             :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
@@ -117,7 +118,7 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
         elseif kind == "confirm" then
             printer:end_progress()
             script_queries.send_answer(connection, function()
-                return json.encode { yes = program.confirm(io.stderr, json.decode(text).text .. " [y/N] ") }
+                return json.encode { yes = gate.confirm(connection, json.decode(text).text) }
             end)
         elseif kind == "approve" then
             printer:end_progress()
@@ -168,6 +169,9 @@ end
 ---@param input? file* The script's standard input.
 ---@return integer status, Problem? problem, string? note
 return function(o, connection, script, hooks, printer, input)
+    if script.line and not script.line.must_declare then
+        require "console.scripts.older_options"(connection, script.line, script)
+    end
     require("console.scripts.check").before_run(connection, script)
     script.line = script.line or { words = program.join({ script.name }, script.args) }
     local line, on_frame = assert(script.line), assert(hooks.on_frame)
@@ -177,11 +181,11 @@ return function(o, connection, script, hooks, printer, input)
         local trial = options.attach(line, script)
         trial.dry_run, hooks.on_frame, agreed = true, review.collector(on_frame)
         local status, problem = run_once(o, connection, trial, hooks, printer, input, tapes)
-        if status == program.DONE or next(agreed) then program.note(review.summary(agreed, "The dry run")) end
+        if status == program.DONE or next(agreed) then gate.tell(review.summary(agreed, "The dry run")) end
         if status ~= program.DONE then return status, problem, "the dry run has failed, so nothing was changed" end
-        if not line.yes then review.ask() end
+        if not line.yes then review.ask(connection) end
         hooks.on_frame = on_frame
     end
-    local more = { agreed = agreed, can_approve = pauses(connection, script) and review.can_ask() }
+    local more = { agreed = agreed, can_approve = pauses(connection, script) and gate.has_script_person() }
     return run_once(o, connection, options.attach(line, script, more), hooks, printer, input, tapes)
 end

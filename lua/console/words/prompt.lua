@@ -18,7 +18,8 @@ local function leave(session) session.leave = true end
 ---@type ConsoleWord[]
 return {
     { name = "edit", summary = "Open a statement or a file in your editor", -- typed_session.lua runs it.
-        description = "A statement then waits at the prompt for Enter. A file runs when you have saved it.",
+        description = "A statement then waits at the prompt for Enter. A file runs when you have saved it, "
+            .. 'and a script with `usher "0.8"` as with `run`.',
         args = { { "what", "file", optional = true, meta = "NAME|FILE",
             help = "a function that was typed, or a file. The default is the last block" } } },
 
@@ -77,6 +78,7 @@ return {
         end,
         run = function(session, o, link)
             local about_moment = link:open(o)
+            link:add_helpers(session.helpers or {})
             if o.args[1] or link.folder then assert(words.named("apply", true)).run(session, o, link) end
             session.printer:frame("out",
                 "This is a private copy, from which nothing reaches the cluster. Type `help`, or `leave`.\n")

@@ -7,6 +7,7 @@ local cluster = require "console.connection.cluster"
 local compare = require "console.projects.compare"
 local comparison_of = require "features.apply.comparison"
 local description = require "features.apply.description"
+local gate = require "console.gate"
 local git = require "features.sharing.git"
 local host = require "base.host"
 local last_apply = require "features.apply.last_apply"
@@ -69,10 +70,10 @@ end
 
 --- Specs have no sandbox, so those from another machine need the user's consent.
 ---@param source Source
-local function may_run_specs(o, source)
+local function may_run_specs(o, source, connection)
     local is_own = not source.origin or source.commit and not git.is_remote(source.origin)
     if is_own or o.yes then return true end
-    return program.can_ask(io.stderr) and program.confirm(io.stderr, "Run its specs, which have no sandbox? [y/N] ")
+    return gate.has_person() and gate.confirm(connection, "Run its specs, which have no sandbox?")
         or source:may_run_specs()
 end
 
@@ -98,7 +99,7 @@ local function check(o, source, connection, plan, ran)
             program.note(archive.printable(("warning: %s: %s"):format(project.name, warning)))
         end
     end
-    if may_run_specs(o, source) then run_specs(plan, ran) end
+    if may_run_specs(o, source, connection) then run_specs(plan, ran) end
     if not plan.transactions[1] then return end
     local report = host.json.decode(program.amending(function(problem)
         problem.message = "nothing was applied, because the rehearsal failed: " .. problem.message
@@ -113,10 +114,9 @@ end
 
 local function confirm(o, connection)
     if o.yes then return end
-    local target = (o.profile and o.profile .. " at " or "") .. connection:address()
-    if not program.can_ask(io.stderr) then
+    if not gate.has_person() then
         program.fail("DENIED", "nothing was applied, because it was not confirmed", "add --yes to apply these changes")
-    elseif not program.confirm(io.stderr, ("Apply this to %s? [y/N] "):format(target)) then
+    elseif not gate.confirm(connection, "Apply this?") then
         program.fail("DENIED", "nothing was applied")
     end
 end

@@ -1,5 +1,6 @@
 --- Searches the log archive, and creates a data directory from it or from a backup. It runs in the client.
 local codecs = require "base.codecs"
+local gate = require "console.gate"
 local histories = require "features.backups.histories"
 local history_choice = require "features.backups.history_choice"
 local native = require "console.native"
@@ -230,9 +231,9 @@ end
 --- Asks at a terminal whether to close the events, unless the options have decided that.
 ---@param o Invocation
 function M.offer_closed(o)
-    if o.closed or o.copy or o.dry_run or o.yes or not program.can_ask(io.stdout) then return end
-    o.closed = program.confirm(io.stdout, "The backup may lack the last sales, whose seats would be on sale again. "
-        .. "Start with sales closed until `usher reopen-sales`? [y/N] ")
+    if o.closed or o.copy or o.dry_run or o.yes or not gate.has_person() then return end
+    o.closed = gate.confirm(nil, "The backup may lack the last sales, whose seats would be on sale again. "
+        .. "Start with sales closed until `usher reopen-sales`?")
 end
 
 --- Creates the data directory of a new cluster's first node, or only loads the state for --dry-run. After an error,

@@ -14,7 +14,7 @@ return {
         ["cluster-time"] = { times = "clock" },
         ["remove-node"] = { confirm = { "remove WHAT from the cluster", dry_run = true } },
         ["replace-node"] = { confirm = { "permanently remove WHAT from the cluster", dry_run = true } },
-        drain = { confirm = { "move leadership and clients away from this node" } },
+        drain = { confirm = { "move leadership and clients away from this node", unless = "off" } },
         ["doctor monitor cpu-profile"] = { reads = true },
         nodes = { columns = "address name role leader reachable match id", terminal_flag = "--with-names" },
         doctor = { has_problem = has_error },

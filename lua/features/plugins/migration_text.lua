@@ -1,6 +1,7 @@
 --- What `usher plugin` says and asks about a migration.
 local cluster = require "console.connection.cluster"
 local command = require "console.command"
+local gate = require "console.gate"
 local host = require "base.host"
 local printers = require "console.output.printer"
 local program = require "console.program"
@@ -62,7 +63,7 @@ end
 ---@return integer?
 function M.roll_back(o)
     local args, is_confirmed = program.without(o.words, { ["--yes"] = true }), program.has_option(o.words, "--yes")
-    if not is_confirmed and program.can_ask(io.stderr) then -- Otherwise the response has the warnings.
+    if not is_confirmed and gate.has_person() then -- Otherwise the response has the warnings.
         local connection <close> = cluster.connect(o)
         if not cluster.defines(connection, "plugin") then
             rehearsal_text.before_rollback(connection, "plugin", program.from(args, 2))
@@ -76,8 +77,8 @@ function M.roll_back(o)
     if cluster.defines(connection, "plugin") then error(problem) end
     local revision = host.json.decode(connection:call { "usher:plugins", name }).revision
     list_changes(connection, name)
-    if not is_confirmed and not program.can_ask(io.stderr) then error(problem) end
-    if not is_confirmed and not program.confirm(io.stderr, "Roll back, and restore the rest? [y/N] ") then
+    if not is_confirmed and not gate.has_person() then error(problem) end
+    if not is_confirmed and not gate.confirm(connection, "Roll back, and restore the rest?") then
         program.fail("DENIED", "nothing was rolled back")
     end
     local printer = printers.new(o.format)

@@ -42,7 +42,7 @@ end
 local function new_master_key(o, is_under_way)
     local given = o.recovery_key and native.read_text(o.recovery_key)
     if not given and is_under_way then
-        given = program.can_ask(io.stdout)
+        given = program.can_edit()
             and require("console.editor.reader").line "the new recovery key from the first machine: "
             or program.fail("BADARG", "another machine already has a new recovery key",
                 "give it with --recovery-key FILE")

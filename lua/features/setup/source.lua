@@ -19,7 +19,7 @@ end
 function M.recovery_key(o)
     if o.recovery_key then return native.read_text(o.recovery_key) end
     if o.backup and not is_encrypted(o.backup) then return (recovery_key.new()) end
-    return program.can_ask(io.stdout) and require("console.editor.reader").line "recovery key: "
+    return program.can_edit() and require("console.editor.reader").line "recovery key: "
         or program.fail("BADARG", (o.copy and "--copy" or "--restore") .. " needs the recovery key",
             "give --recovery-key FILE")
 end

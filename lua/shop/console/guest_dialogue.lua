@@ -29,7 +29,7 @@ return function(words, talk)
     local trial = program.join({ words[1], "--dry-run", "--earlier=keep" }, program.from(words, 2))
     local lines = findings(program.try(talk.call, trial) or {}) -- The command itself reports any error.
     if not lines[1] then return {} end
-    program.say("These guests already have tickets:\n" .. table.concat(lines, "\n"))
+    talk.say("These guests already have tickets:\n" .. table.concat(lines, "\n"))
     while true do
         local typed = talk.ask('Type "keep" to leave theirs as they are, "replace" to change those that differ, or '
             .. '"add" if these are other people: ') or ""

@@ -33,7 +33,7 @@ local function sample_text(sample)
     return plain(("       %s%s"):format(sample.cell == "" and "(empty)" or sample.cell, row or ""))
 end
 
-local function show_unused(reading, numbers)
+local function show_unused(talk, reading, numbers)
     local lines = { "", "A column may change what a row is worth, whether it is valid, or where it applies.",
         "These columns have values, but are not used:" }
     for _, number in ipairs(numbers) do
@@ -42,15 +42,15 @@ local function show_unused(reading, numbers)
             :format(number, column.heading, column.filled, column.filled + column.blank))
         for _, sample in ipairs(column.samples) do lines[#lines + 1] = sample_text(sample) end
     end
-    program.say(table.concat(lines, "\n"))
+    talk.say(table.concat(lines, "\n"))
 end
 
-local function show_fields(reading)
+local function show_fields(talk, reading)
     local names = {}
     for _, field in ipairs(reading.fields) do
         names[#names + 1] = not (field.option or field.derived) and field.name or nil
     end
-    program.say(("The fields are %s.\nA column that changes a field follows a name such as price:minus, ends:months or "
+    talk.say(("The fields are %s.\nA column that changes a field follows a name such as price:minus, ends:months or "
         .. "email:instead. If nothing fits, edit the file."):format(table.concat(names, ", ")))
 end
 
@@ -91,8 +91,8 @@ local function ask_options(talk, reading, question, numbers)
     while true do
         local options, unclear = options_for(talk.ask(question) or "", reading, numbers)
         if options and options[1] then return options end
-        if unclear then program.say(("'%s' is not an answer to this question."):format(plain(unclear))) end
-        if numbers[1] then show_fields(reading) end
+        if unclear then talk.say(("'%s' is not an answer to this question."):format(plain(unclear))) end
+        if numbers[1] then show_fields(talk, reading) end
         if options then canceled(numbers[1] and "say what a column has, as with --column FIELD=" .. numbers[1]) end
     end
 end
@@ -113,7 +113,7 @@ local function remember(talk, reading, answers, source)
             end
             choices.ignore, choices.columns, choices.constant = ignore, columns, reading.choices.constant
             talk.call { "usher:set-import-source", "--", reading.kind, source, json.encode(choices) }
-            program.say(("The source '%s' now knows these columns too."):format(plain(source)))
+            talk.say(("The source '%s' now knows these columns too."):format(plain(source)))
         end
     end
 end
@@ -131,7 +131,7 @@ local function settle(talk, reading, read, should_show)
         if reading.problems[1] then
             more = ask_options(talk, reading, "Type a setting as FIELD=VALUE, or nothing to cancel: ", {})
         elseif question then
-            show_unused(reading, question.columns)
+            show_unused(talk, reading, question.columns)
             more = ask_options(talk, reading, 'Which of them do not matter? Type "all" or their numbers, and '
                 .. "FIELD=NUMBER for one that does: ", question.columns)
         end
@@ -149,7 +149,7 @@ local function confirm_earlier(talk, reading)
         lines[#lines + 1] = total.earlier and ("  %s: %d"):format(plain(english(total.title)), total.count) or nil
     end
     if not lines[3] then return end
-    program.say(table.concat(lines, "\n"))
+    talk.say(table.concat(lines, "\n"))
     if not (talk.ask "Is that right? [y/N] " or ""):find "^%s*[yY]" then
         canceled "give another seller's list its own name with --save NAME; --set missing=remove ends what a file lacks"
     end

@@ -470,25 +470,15 @@ describe("line editing help", function()
         assert.same({ "forget", "a\\b" }, assist.words("forget 'a\\b'")) -- as the node reads it
     end)
 
-    it("confirms dangerous commands unless --yes is given", function()
-        assert.truthy(assist.confirm "forget ann")
-        assert.truthy((assist.confirm "forget ann"):find("customer ann", 1, true))
-        local question, line = assist.confirm "forget ann --yes"
-        assert.is_nil(question)
-        assert.equal("forget ann", line)
-        assert.is_nil((assist.confirm "hold 1 ann A1"))
-        assert.matches("customer ann ", (assist.confirm "forget --request abc ann"))
+    it("takes the client's --yes out of a line, and adds the options of answers", function()
         for typed, expected in pairs {
-            ["remove-event --request abc 5 --cancel-orders"] = "event 5 ",
-            ["remove-event --request=abc --cancel-orders=true 5"] = "event 5 ",
-            ["remove-event --cancel_orders 5"] = "event 5 ",
-            ["remove-node --timeout 5s --force a:1"] = "remove a:1 ",
-            ["forget -ann"] = "customer -ann ",
-            ["forget -- --ann"] = "customer --ann ",
+            ["forget ann --yes"] = "forget ann", ["forget --yes ann > f"] = "forget ann > f",
+            ["> f forget ann --yes"] = "> f forget ann", ["forget -- --yes"] = "forget -- --yes",
+            ["x = y --yes"] = "x = y --yes",
         } do
-            assert.matches(expected, assist.confirm_words((assist.words(typed))) or "", 1, true)
+            assert.equal(expected, assist.amended(typed, {}))
         end
-        assert.equal("none", assist.before_words { "drain", "--timeout", "5s", "off" })
+        assert.equal("forget --a=1 ann", assist.amended("forget ann", { "--a=1" }))
     end)
 
     it("removes either kind of quotes from the cursor of a truncated list", function()
@@ -496,12 +486,24 @@ describe("line editing help", function()
         assert.equal('A "B"', select(2, assist.list_rest { next = [[codes --after "A \"B\""]] }))
     end)
 
+    it("judges Lua for the history file by its literal values", function()
+        for _, line in ipairs { "function f(o) return { phone = o.metadata.phone, name = o.name } end", "print(secret)",
+            "function why(id) local ok, message, code = usher.order('x') return code end",
+            "function put(v) return usher.store(v) end", "rule { name = 'pairs', check = f }" } do
+            assert.same({ "file", line }, { assist.keep(line) })
+        end
+        for _, line in ipairs { "token = 'abc'", "api_token = 'abc'", "c = { ['phone'] = 4930123 }",
+            "x = '{\"email\": \"a\"}'", "usher.call('store', 'k', v)", "f() -- ann@example.org", "token = 'abc' )" } do
+            assert.equal("session", assist.keep(line), line)
+        end
+    end)
+
     it("keeps no secrets in the history file", function()
         for _, line in ipairs { "hold 1 ann A1 --code X", "usher.hold { codes = { 'X' } }",
             "usher.scan { '7K2MQ-9XW4B-0HD3T-R8FZC' }", "set lost 7K2MQ-9XW4B-0HD3T-R8FZC" } do
             assert.equal("session", assist.keep(line), line)
         end
-        for _, line in ipairs { " private", "config password hunter2", "print(secret)", "auth ops pw", "AUTH ops pw",
+        for _, line in ipairs { " private", "config password hunter2", "secret = 'x1'", "auth ops pw", "AUTH ops pw",
             "HELLO 3 AUTH ops pw", "usher.call('AUTH', 'ops', 'pw')" } do
             assert.is_nil(assist.keep(line), line)
         end

@@ -1,5 +1,6 @@
 #include "console/client/client.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/address.h"
@@ -18,6 +19,9 @@ static redisContext *open_connection(const char *host, unsigned port)
     if (redis != NULL && redis->err != 0 && fallback_host != NULL) {
         redisFree(redis);
         redis = redisConnectWithTimeout(fallback_host, (int)port, limit);
+    }
+    if (redis != NULL && redis->err == 0) {
+        (void)fcntl(redis->fd, F_SETFD, FD_CLOEXEC); /* A pager must not inherit the login. */
     }
     return redis;
 }

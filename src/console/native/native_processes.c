@@ -56,6 +56,40 @@ static int run_usher(lua_State *L)
     return 1;
 }
 
+/* A process in the background may take the terminal only while it blocks SIGTTOU. */
+static void give_terminal(pid_t group)
+{
+    sigset_t blocked, before;
+    (void)sigemptyset(&blocked);
+    (void)sigaddset(&blocked, SIGTTOU);
+    (void)pthread_sigmask(SIG_BLOCK, &blocked, &before);
+    (void)tcsetpgrp(STDIN_FILENO, group);
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
+/* An editor suspends its whole process group, which must not include a node. */
+static int run_apart(lua_State *L)
+{
+    posix_spawnattr_t attributes;
+    pid_t child;
+    int status = -1;
+    char **argv = native_texts(L, 1);
+    (void)posix_spawnattr_init(&attributes);
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+    int rc = posix_spawn(&child, argv[0], NULL, &attributes, argv, environ);
+    (void)posix_spawnattr_destroy(&attributes);
+    if (rc == 0) {
+        give_terminal(child);
+        do {
+            (void)kill(-child, SIGCONT);
+            rc = waitpid(child, &status, WUNTRACED);
+        } while (rc < 0 ? errno == EINTR : WIFSTOPPED(status));
+        give_terminal(getpgrp());
+    }
+    lua_pushboolean(L, status == 0);
+    return 1;
+}
+
 /* Makes the descriptor `fd` refer to the file at `path`, if that can be opened. */
 static void redirect(int fd, const char *path, int flags)
 {
@@ -201,9 +235,15 @@ static int user_name(lua_State *L)
 }
 
 const luaL_Reg native_process_functions[] = {
-    { "run_usher", run_usher },   { "start_usher", start_usher },
-    { "has_exited", has_exited }, { "stop_child", stop_child },
-    { "in_child", in_child },     { "try_lock", try_lock },
-    { "now_ms", now_ms },         { "sleep_ms", sleep_ms },
-    { "user_name", user_name },   { NULL, NULL },
+    { "run_usher", run_usher },
+    { "start_usher", start_usher },
+    { "has_exited", has_exited },
+    { "stop_child", stop_child },
+    { "in_child", in_child },
+    { "try_lock", try_lock },
+    { "now_ms", now_ms },
+    { "sleep_ms", sleep_ms },
+    { "user_name", user_name },
+    { "run_apart", run_apart },
+    { NULL, NULL },
 };

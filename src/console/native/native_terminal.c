@@ -54,7 +54,11 @@ static int take_output(lua_State *L)
 static int terminal_mode(lua_State *L)
 {
     struct termios *mode = lua_newuserdatauv(L, sizeof *mode, 0);
-    return tcgetattr(STDIN_FILENO, mode) == 0 ? 1 : 0;
+    if (tcgetattr(STDIN_FILENO, mode) != 0) {
+        return 0;
+    }
+    lua_pushboolean(L, (mode->c_lflag & ECHO) != 0);
+    return 2;
 }
 
 static int restore_terminal(lua_State *L)
@@ -71,23 +75,13 @@ static int disable_echo(lua_State *L)
     if (tcgetattr(STDIN_FILENO, &mode) == 0) {
         mode.c_lflag &= (tcflag_t) ~(ICANON | ECHO);
         mode.c_lflag |= ISIG;
+        mode.c_iflag = lua_toboolean(L, 2) ? mode.c_iflag & (tcflag_t)~ICRNL : mode.c_iflag | ICRNL;
         if (lua_toboolean(L, 1)) {
             mode.c_cc[VINTR] = _POSIX_VDISABLE;
         }
         /* A read waits for at least one byte, without a timeout. */
         mode.c_cc[VMIN] = 1;
         mode.c_cc[VTIME] = 0;
-        (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &mode);
-    }
-    return 0;
-}
-
-static int enable_echo(lua_State *L)
-{
-    struct termios mode;
-    (void)L;
-    if (tcgetattr(STDIN_FILENO, &mode) == 0) {
-        mode.c_lflag |= ICANON | ECHO;
         (void)tcsetattr(STDIN_FILENO, TCSADRAIN, &mode);
     }
     return 0;
@@ -198,7 +192,6 @@ const luaL_Reg native_terminal_functions[] = {
     { "terminal_mode", terminal_mode },
     { "restore_terminal", restore_terminal },
     { "disable_echo", disable_echo },
-    { "enable_echo", enable_echo },
     { "read_byte", read_byte },
     { "read_available", read_available },
     { "interrupt_count", count_interrupts },

@@ -5,12 +5,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <termios.h>
 #include <unistd.h>
 
 static volatile sig_atomic_t count;
 static int wake_pipe[2] = { -1, -1 }; /* The read end and the write end. */
 static struct sigaction old_int, old_stop, old_quit;
 static bool guarded;
+static cc_t old_suspend_key;
 
 static void on_interrupt(int number)
 {
@@ -19,6 +21,19 @@ static void on_interrupt(int number)
     count = count + 1;
     (void)!write(wake_pipe[1], "", 1);
     errno = saved;
+}
+
+/* Returns the previous key. A pager stops itself at that key, and no shell would continue it. */
+static cc_t set_suspend_key(cc_t key)
+{
+    struct termios mode;
+    if (tcgetattr(STDIN_FILENO, &mode) != 0) {
+        return key;
+    }
+    const cc_t previous = mode.c_cc[VSUSP];
+    mode.c_cc[VSUSP] = key;
+    (void)tcsetattr(STDIN_FILENO, TCSANOW, &mode);
+    return previous;
 }
 
 bool interrupt_catch(bool guard)
@@ -33,6 +48,7 @@ bool interrupt_catch(bool guard)
     if (guard) {
         (void)sigaction(SIGTSTP, &ignore, &old_stop);
         (void)sigaction(SIGQUIT, &ignore, &old_quit);
+        old_suspend_key = set_suspend_key(_POSIX_VDISABLE);
     }
     return true;
 }
@@ -49,6 +65,7 @@ void interrupt_release(void)
     if (guarded) {
         (void)sigaction(SIGTSTP, &old_stop, NULL);
         (void)sigaction(SIGQUIT, &old_quit, NULL);
+        (void)set_suspend_key(old_suspend_key);
     }
 }
 

@@ -10,6 +10,7 @@ local command = require "console.command"
 local diff = require "base.diff"
 local explore = require "console.projects.explore"
 local files = require "console.files"
+local gate = require "console.gate"
 local host = require "base.host"
 local mistakes = require "checker.mistakes"
 local migration_text = require "features.plugins.migration_text"
@@ -133,12 +134,12 @@ end
 
 -- ---- Installing ------------------------------------------------------------------------------
 
-local function confirm_installation(question)
-    if not program.can_ask(io.stderr) then
+local function confirm_installation(connection, question)
+    if not gate.has_person() then
         program.fail("DENIED", "nothing was installed, because it was not confirmed",
             "add --yes to grant what the plugin asks for")
     end
-    if not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was installed") end
+    if not gate.confirm(connection, question) then program.fail("DENIED", "nothing was installed") end
 end
 
 --- Returns the response of the installation, or that of its dry run if the user gave --dry-run.
@@ -150,7 +151,8 @@ local function send_installation(connection, source, bundle, o)
     local installed = response.before or 0
     if response.already == nil then -- Otherwise nothing would change, so there is nothing to confirm.
         add_mistakes(response, source)
-        print_permissions(io.stderr, response, installed > 0 and "replaces the installed revision" or "is a new plugin")
+        print_permissions(gate.screen(), response,
+            installed > 0 and "replaces the installed revision" or "is a new plugin")
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
         migration_text.print(response.migration)
@@ -159,7 +161,7 @@ local function send_installation(connection, source, bundle, o)
             for i, setting in ipairs(o.set or {}) do candidate[i + 1] = "--set=" .. setting end
             rehearsal_text.run(connection, "plugin", candidate, o.given)
         end
-        if not is_dry_run and not o.yes then confirm_installation "Install it? [y/N] " end
+        if not is_dry_run and not o.yes then confirm_installation(connection, "Install it?") end
     end
     if is_dry_run then return json end
     return connection:call(program.join(words, program.has_option(o.sent, "--yes") and {} or { "--yes" },
@@ -197,15 +199,15 @@ local function update(o)
     local args, outdated = o.given, host.json.decode(connection:call { "usher:outdated-plugins" })
     for _, plugin in ipairs(outdated) do
         local planned = host.json.decode(connection:call { INSTALL, "usher:" .. plugin.name, "--check" })
-        io.stderr:write(("%s %s replaces version %s\n"):format(planned.name, planned.version, plugin.version))
-        print_list(io.stderr, "It now also asks to:\n", planned.adds)
+        gate.tell(("%s %s replaces version %s"):format(planned.name, planned.version, plugin.version))
+        print_list(gate.screen(), "It now also asks to:\n", planned.adds)
         -- The dry run fails if the plugin needs the update of another one.
         local tried = program.try(connection.call, connection, { INSTALL, "usher:" .. plugin.name, "--dry-run" })
         migration_text.print(tried and host.json.decode(tried).migration)
     end
     if o.dry_run then return end
     if outdated[1] and not o.yes then
-        confirm_installation "Update them? [y/N] "
+        confirm_installation(connection, "Update them?")
         args[#args + 1] = "--yes"
     end
     local printer = printers.new(o.format)

@@ -12,6 +12,7 @@ local diff = require "base.diff"
 local explore = require "console.projects.explore"
 local feature_files = require "base.feature_files"
 local forms = require "console.forms"
+local gate = require "console.gate"
 local host = require "base.host"
 local mistakes = require "checker.mistakes"
 local native = require "console.native"
@@ -111,12 +112,12 @@ end
 
 --- Asks the user if the rehearsal or a warning suggests that the policy may stop sales or has a mistake.
 local function confirm_doubts(connection, files, args, rejected, sample_fails)
-    if program.has_option(args, "--yes") or not program.can_ask(io.stderr) then return end
+    if program.has_option(args, "--yes") or not gate.has_person() then return end
     local has_warnings = not program.has_option(args, "--dry-run") and show_warnings(connection, files)
     local doubt = sample_fails and "A sample purchase fails with this policy."
         or rejected > 0 and "This policy would reject requests that succeeded before."
         or has_warnings and "This policy may have a mistake."
-    if doubt and not program.confirm(io.stderr, doubt .. " Continue? [y/N] ") then
+    if doubt and not gate.confirm(connection, doubt .. " Continue?") then
         program.fail("DENIED", "nothing was deployed")
     end
 end
@@ -150,11 +151,11 @@ local function review(connection, source, files, args)
     source:describe(newest, changes)
     if changes[1] and not program.has_option(args, "--yes") and not program.has_option(args, "--dry-run") then
         program.note "A policy needs no permissions: it can read and change all orders, prices and data."
-        if not program.can_ask(io.stderr) then
+        if not gate.has_person() then
             program.fail("DENIED", "nothing was deployed, because it was not confirmed",
                 "`usher policy diff` shows the changes; add --yes to deploy them")
         end
-        if not program.confirm(io.stderr, "Deploy it? [y/N] ") then program.fail("DENIED", "nothing was deployed") end
+        if not gate.confirm(connection, "Deploy it?") then program.fail("DENIED", "nothing was deployed") end
     end
     return program.join(source:options(),
         program.has_option(args, "--expect") and {} or { "--expect", tostring(newest.version) })
@@ -191,13 +192,13 @@ end
 --- Two admins may react to the same fault, and the second would go back one version too far. Returns the options
 --- that make the rollback fail if a colleague is faster.
 local function confirm_further_rollback(connection, args)
-    if args[1] or not program.can_ask(io.stderr) then return {} end
+    if args[1] or not gate.has_person() then return {} end
     local newest = host.json.decode(program.try(connection.call, connection, { "policies" }) or "[]")[1]
     if not newest then return {} end
-    local question = newest.restored and ("%s already rolled back to version %d at %s. Go further back? [y/N] "):format(
+    local question = newest.restored and ("%s already rolled back to version %d at %s. Go further back?"):format(
         newest.author ~= "" and newest.author:gsub("%c", "?") or "Someone", newest.restored,
         os.date("!%Y-%m-%dT%H:%M:%SZ", newest.time // 1000))
-    if question and not program.confirm(io.stderr, question) then program.fail("DENIED", "nothing was rolled back") end
+    if question and not gate.confirm(connection, question) then program.fail("DENIED", "nothing was rolled back") end
     return { "--expect", tostring(newest.version) }
 end
 

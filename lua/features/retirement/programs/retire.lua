@@ -5,6 +5,7 @@
 --- the cluster has ended the retirement, when no delayed step can remove their orders any more.
 local cluster = require "console.connection.cluster"
 local exporter = require "features.export.exporter"
+local gate = require "console.gate"
 local json = require("base.host").json
 local native = require "console.native"
 local printers = require "console.output.printer"
@@ -43,11 +44,11 @@ local function describe(o, retirement, summary)
     local lines = {}
     for reason, count in pairs(summary.kept) do lines[#lines + 1] = ("%8d  %s"):format(count, reason) end
     table.sort(lines, function(a, b) return a > b end)
-    program.note(("This moves %s and up to %s from before %s (%s) to %s."):format(
+    gate.tell(("This moves %s and up to %s from before %s (%s) to %s."):format(
         program.counted(summary.orders, "order"), program.counted(summary.events, "event"), o.before, retirement.zone,
         o.args[1]))
-    if lines[1] then program.note("These orders stay, with their events:\n" .. table.concat(lines, "\n")) end
-    program.note(("It deletes their metadata, notes and answers%s, and cannot be undone.")
+    if lines[1] then gate.tell("These orders stay, with their events:\n" .. table.concat(lines, "\n")) end
+    gate.tell(("It deletes their metadata, notes and answers%s, and cannot be undone.")
         :format(o.contacts and "" or " and, without --contacts, their contact details"))
 end
 
@@ -65,7 +66,7 @@ local function begin(o, connection)
     describe(o, retirement, summary)
     if o.dry_run then return summary end
     if summary.events + summary.orders == 0 then program.fail("NOTFOUND", "there is nothing to retire") end
-    if not (o.yes or program.can_ask(io.stderr) and program.confirm(io.stderr, "Retire them? [y/N] ")) then
+    if not (o.yes or gate.has_person() and gate.confirm(connection, "Retire them?")) then
         program.fail("DENIED", "nothing was retired, because it was not confirmed", "answer y, or add --yes")
     end
     if previous.finished == false then

@@ -1,0 +1,147 @@
+--- Decides whether a person is present, and asks for consent. The shell, the prompt, `run` and the subcommands all ask
+--- here, so a question depends neither on how a command was typed nor on where its output goes.
+local declared = require "base.console_declarations"
+local json = require("base.host").json
+local native = require "console.native"
+local program = require "console.program"
+local request_words = require "base.request_words"
+local safe_text = require "base.safe_text"
+
+local M = {}
+
+--- The console's editor, while it has the keyboard.
+---@type Editor?
+M.editor = nil
+
+--- Tells whether somebody can see a question and answer it.
+---@return boolean
+function M.has_person()
+    if M.editor then return true end
+    return native.is_terminal(io.stdin) and (native.is_terminal(io.stderr) or native.is_terminal(io.stdout))
+end
+
+local function own_terminal()
+    if native.is_terminal(io.stdin) or not native.is_terminal(io.stderr) then return nil end
+    return io.open "/dev/tty"
+end
+
+--- Like `has_person`, for `run`. Standard input may belong to the script, so the terminal itself also counts.
+---@return boolean
+function M.has_script_person()
+    local terminal <close> = own_terminal()
+    return terminal ~= nil or M.has_person()
+end
+
+--- Returns the output for a question, and for what the person must read before it.
+---@return file*
+function M.screen() return M.has_person() and not native.is_terminal(io.stderr) and io.stdout or io.stderr end
+
+--- Prints a line on the `screen`.
+---@param line string
+function M.tell(line)
+    io.stdout:flush()
+    M.screen():write(safe_text.lines(line), "\n"):flush()
+end
+
+local function read_answer(prompt)
+    prompt = safe_text.lines(prompt)
+    if M.editor then return M.editor:ask_anew(prompt) end
+    local terminal <close> = own_terminal()
+    M.screen():write(prompt):flush()
+    local answer = (terminal or io.stdin):read "l"
+    return not native.was_interrupted() and answer or nil
+end
+
+--- The connection may be busy with a paused script, so another one asks the node what it is.
+local function introduce(connection)
+    if connection.verbs then return M.tell "Cluster: none; this is a scratch copy" end
+    local other <close> = program.try(connection.another, connection)
+    local reply = other and program.try(other.ask, other, "USHER.PROMPT")
+    local status = json.decode(reply and reply.text or "{}")
+    local profile = connection.profile or status.profile
+    M.tell(("Cluster: %s%s%s"):format(profile and profile .. " at " or "", connection:address(),
+        status.copy and " (a staging copy)" or ""))
+end
+
+--- Names the cluster, and tells whether the answer to a question is yes. A person must be present.
+---@param connection? Connection It is nil only where no cluster runs yet.
+---@param question string Without "[y/N]".
+---@return boolean
+function M.confirm(connection, question)
+    if connection then introduce(connection) end
+    local answer = (read_answer(question .. " [y/N] ") or ""):lower():match "^%s*(.-)%s*$"
+    return answer == "y" or answer == "yes"
+end
+
+-- ---- The cluster's commands ------------------------------------------------------------------
+
+--- One way of typing a command.
+---@class GateWay
+---@field connection Connection
+---@field printer Printer
+---@field try_out fun() Prints the command's dry run, or raises a Problem.
+---@field refuses? boolean Nobody can answer, and what would be asked is an error.
+
+--- What the `dialogue` of a command can do (base/console_declarations.lua).
+---@class Talk
+---@field call fun(words: string[]): table Runs a command, and returns its response, or raises a Problem.
+---@field show fun(response: table) Prints a response of the command.
+---@field say fun(text: string)
+---@field ask fun(prompt: string): string? Returns the answer, or nil at the end of the input.
+
+local function refuse(question)
+    program.fail("CONFLICT", "nothing was done, because a terminal would ask: " .. question:gsub("%s*%[y/N%]%s*$", ""),
+        "add --yes to the line")
+end
+
+local function on_screen(printer, print, ...)
+    local out = printer.out
+    printer:set_output(M.screen())
+    local _, problem = program.try(print, ...)
+    printer:set_output(out)
+    if problem then error(problem) end
+end
+
+local function talk(way)
+    local printer, is_introduced = way.printer, false
+    local function ask(prompt)
+        if not is_introduced then introduce(way.connection) end
+        is_introduced = true
+        return read_answer(prompt)
+    end
+    return { say = M.tell, ask = way.refuses and refuse or ask,
+        call = function(words) return json.decode(way.connection:stream(words, printer:hooks())) end,
+        show = function(response) on_screen(printer, printer.print, printer, json.encode(response)) end }
+end
+
+--- Returns the question that a declaration has about a line, or nil.
+---@param line MatchedLine
+local function question_of(confirm, line)
+    local dry_run = line.options["--dry-run"]
+    if not confirm or dry_run == "" or dry_run == "true" then return nil end
+    if confirm.option and not line.options["--" .. confirm.option] then return nil end
+    if confirm.arguments and #line.given ~= confirm.arguments then return nil end
+    if confirm.unless and line.given[1] == confirm.unless then return nil end
+    return ("This will %s. Continue?"):format((confirm[1]:gsub("WHAT", { WHAT = line.given[1] or "(unspecified)" })))
+end
+
+--- Asks what is declared for a command, unless it has --yes. Returns the options that the answers add, or raises a
+--- Problem if the command must not be sent. The caller removes the word at `request_words.client_yes`.
+---@param way GateWay
+---@param definition table The command, as `commands` lists it.
+---@param words string[] Without the client's other options.
+---@return string[]
+function M.pass(way, definition, words)
+    local facts, line = declared.command(definition.name), request_words.read(definition, words)
+    if line.options["--yes"] then return {} end
+    local can_talk = not way.connection.verbs and (way.printer.format == "table" or not way.refuses)
+    local options = facts.dialogue and can_talk and facts.dialogue(words, talk(way)) or {}
+    local question = question_of(facts.confirm, line)
+    if not question then return options end
+    if way.refuses then refuse(question) end
+    if facts.confirm.dry_run then on_screen(way.printer, way.try_out) end
+    if not M.confirm(way.connection, question) then program.fail("CANCELED", "canceled; nothing was done") end
+    return options
+end
+
+return M

@@ -1,0 +1,62 @@
+--- Finds what would stop a block halfway and can be known before any of it runs.
+local blocks = require "console.prompt.blocks"
+local command_line = require "base.command_line"
+local did_you_mean = require "base.did_you_mean"
+local line_help = require "console.prompt.line_help"
+local local_lines = require "console.prompt.local_lines"
+local lua_source = require "base.lua_source"
+
+local function has_open_quote(line)
+    local is_for_node = line_help.command_of(line) and not local_lines.subcommand(line)
+    return not select(2, (is_for_node and command_line.split or local_lines.split)(line))
+end
+
+--- New commands come from an admin's commands, and from the console's words and subcommands.
+local function may_add_commands(line)
+    local definition = line_help.command_of(line)
+    return not definition or definition.access == "admin" or local_lines.subcommand(line) ~= nil
+end
+
+--- Returns the first word of a line that is no Lua, but has the form of a command.
+local function command_word(line)
+    local word = line:match "^%s*([%w_:-]+) +[^%s=(][^\n]*$" or line:match "^%s*([%w_:-]+)%s*$"
+    return not lua_source.KEYWORDS[word] and word or nil
+end
+
+local function unknown_command(statement, word)
+    local near = did_you_mean.nearest(word, line_help.commands())
+    return { code = "NOTFOUND", message = ("line %d: there is no command `%s`"):format(statement.line, word),
+        hint = near and ("did you mean `%s`?"):format(near) }
+end
+
+local function syntax_error(statement, code)
+    local _, message = load(("\n"):rep(statement.line - 1) .. code:gsub("^%s*=", "return "), "=console", "t")
+    return message and { code = "BADARG", message = message }
+end
+
+--- Returns the first mistake, or nil.
+---@param statements BlockStatement[]
+---@param is_open boolean Whether any statement may add commands and keep locals, as in a scratch copy.
+---@return Problem?
+return function(statements, is_open)
+    local earlier = ""
+    for _, statement in ipairs(statements) do
+        local line = blocks.without_redirection(statement.text) or statement.text
+        local word, mistake = statement.kind == "invalid" and command_word(line), nil
+        if statement.kind == "command" then
+            mistake = has_open_quote(line)
+                and { code = "BADARG", message = ("line %d: a quote or bracket is not closed"):format(statement.line) }
+            is_open = is_open or may_add_commands(line)
+        elseif word then
+            local may_exist = is_open or earlier:find(word, 1, true) -- Lua may have deployed it.
+            mistake = not may_exist and unknown_command(statement, word)
+        elseif statement.kind == "invalid" or statement.kind == "unfinished" or statement.code then
+            mistake = syntax_error(statement, statement.code or line)
+        elseif not is_open then
+            mistake = statement.problem
+        end
+        if mistake then return mistake end
+        if statement.kind == "statement" then earlier = earlier .. line end
+    end
+    return nil
+end

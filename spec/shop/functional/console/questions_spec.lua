@@ -1,0 +1,173 @@
+-- Labels: slow
+-- Long form: USHER_ALL_WAYS=1
+--- Law 21: what asks in one way of typing it asks in all where a person is present. The commands come from the
+--- declarations. The short form tries one command in every way, and each of the others in two or three.
+local cluster = require "spec.support.cluster"
+local declared = require "base.console_declarations"
+local sorted_keys = require("base.collections").sorted_keys
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
+
+local usher = assert(uv.fs_realpath(cluster.usher))
+
+--- Arguments with which each command has something to ask about.
+local ARGUMENTS = {
+    ["add-guests"] = "gala @guests.txt", ["cancel-event"] = "gala", ["cancel-orders"] = "gala",
+    ["cancel-production"] = "hamlet", drain = "", forget = "ann", ["forget-email"] = "--email ann@example.org",
+    import = "gift-cards @cards.csv --set=currency=EUR --write", ["plugin-set"] = "crm cursor", reconcile = "--refund",
+    ["remove-event"] = "gala --cancel-orders", ["remove-node"] = "FOLLOWER", ["replace-node"] = "FOLLOWER SPARE",
+    set = "sign",
+}
+
+local SWEEP = 'usher "0.8"\nfor order in usher.each "orders" do assert(usher.cancel(order.id)) end\n'
+
+local function asking_commands()
+    local names = {}
+    for _, feature in ipairs(declared.features()) do
+        for list, facts in pairs(feature.commands or {}) do
+            for name in list:gmatch "%S+" do names[name] = names[name] or facts.confirm or facts.dialogue end
+        end
+    end
+    return sorted_keys(names)
+end
+
+describe("a question", function()
+    local c, t, spare
+    setup(function()
+        c, spare = cluster.new(), "localhost:" .. cluster.free_port()
+        c:must(1, "add-chart", "hall", "A 1-9")
+        c:must(1, "add-production", "hamlet", "--title", "Hamlet", "--chart", "hall", "--zone", "UTC",
+            "--currency", "EUR")
+        c:must(1, "add-event", "gala", "hall")
+        c:must(1, "book", "gala", "ann", "A1")
+        c:must(1, "add-guests", "gala", "Bob, 2")
+        c:must(1, "set", "sign", "1")
+        c:catch_up()
+        cluster.write(c.dir .. "/guests.txt", "Bob, 3")
+        cluster.write(c.dir .. "/cards.csv", "Code,Balance,Memo\nC1,5.00,x y\n")
+        cluster.write(c.dir .. "/sweep.lua", SWEEP)
+    end)
+    teardown(function() c:close() end)
+    after_each(function() t = t and t:close() end)
+
+    local function shell(line)
+        local home = uv.fs_realpath(c.dir)
+        local script = ('cd "$HOME"; usher() { %s "$@"; }; %s'):format(usher, line)
+        t = terminal.start({ "sh", "-c", script }, { dir = c.dir, width = 200, height = 80, env = { PAGER = "",
+            USHER_ADDR = c:addresses(), HOME = home, XDG_STATE_HOME = "", XDG_CONFIG_HOME = home, VISUAL = "touch" } })
+    end
+
+    local function prompt(line, how)
+        shell(how or "usher console")
+        t:wait "@default>"
+        t:paste(line, true)
+        t:press "Enter"
+    end
+
+    local function in_shell(form) return function(line) shell(form:format(line)) end end
+    local function at_prompt(form) return function(line) prompt(form:format(line)) end end
+
+    local WAYS = {
+        { "in the shell", in_shell "usher %s" },
+        { "with a pipe", in_shell "usher %s | tee out.txt" },
+        { "with redirected output", in_shell "usher %s > out.txt" },
+        { "with redirected errors", in_shell "usher %s 2> errors.txt; cat errors.txt" },
+        { "with JSON", in_shell "usher -w json %s" },
+        { "with a prefix", in_shell "usher usher:%s", is_for_commands = true },
+        { "at the prompt", at_prompt "%s" },
+        { "at the prompt with a file", at_prompt "> out.txt %s" },
+        { "at the prompt with a prefix", at_prompt "usher:%s" },
+        { "in a paste", at_prompt "x = 1\n%s\nx = 2" },
+        { "in a console behind a pipe", function(line) prompt(line, "usher console 2>&1 | cat") end },
+        { "from `edit`", function(line)
+            cluster.write(c.dir .. "/lines.txt", line .. "\n")
+            assert(uv.fs_utime(c.dir .. "/lines.txt", 1, 1))
+            prompt "edit lines.txt"
+        end },
+        { "in a start-up file", function(line)
+            uv.fs_mkdir(c.dir .. "/usher", tonumber("700", 8))
+            cluster.write(c.dir .. "/usher/consolerc", line .. "\n")
+            finally(function() os.remove(c.dir .. "/usher/consolerc") end)
+            shell "usher console"
+        end },
+    }
+
+    local function state()
+        return { c:must(1, "event", "gala", "--linearizable").counts, c:must(1, "get", "sign").value }
+    end
+
+    --- Waits for a prompt below the cluster's name, and answers with an empty line.
+    local function declines(type_it, line)
+        local before = state()
+        type_it(line)
+        local screen = t:wait(function(text)
+            return text:find "%[y/N%]\n$" or text:find "Cluster: .*:\n$" or text:find "%[ended %d+%]"
+        end)
+        assert(not screen:find "%[ended %d+%]", "nothing was asked:\n" .. screen)
+        assert.matches("Cluster: default at localhost:%d+\n[^\n]+\n$", screen)
+        t:press "Enter"
+        t:wait "nothing was"
+        assert.same(before, state())
+    end
+
+    for number, name in ipairs(asking_commands()) do
+        for position, way in ipairs(WAYS) do
+            local is_chosen = name == "remove-event" or (number - position) % (#WAYS // 2) == 0
+            if is_chosen or os.getenv "USHER_ALL_WAYS" then
+                it(("of %s comes %s"):format(name, way[1]), function()
+                    local arguments = assert(ARGUMENTS[name], "add its arguments to this spec")
+                    local nodes = { FOLLOWER = c.nodes[c:follower()].address, SPARE = spare }
+                    declines(way[2], name .. " " .. arguments:gsub("%u+", nodes))
+                end)
+            end
+        end
+    end
+
+    for _, way in ipairs(WAYS) do
+        if not way.is_for_commands then
+            it("of `run` comes " .. way[1], function() declines(way[2], "run sweep.lua") end)
+        end
+    end
+
+    it("of `run` comes when a script is saved in `edit`", function()
+        assert(uv.fs_utime(c.dir .. "/sweep.lua", 1, 1))
+        declines(prompt, "edit sweep.lua")
+    end)
+
+    it("counts neither the console's options nor a redirection as arguments", function()
+        declines(prompt, "set sign -w json")
+    end)
+
+    it("names the value of a variable", function()
+        prompt 'show_id = "gala"\ncancel-event $show_id'
+        t:wait "This will call off event gala and"
+    end)
+
+    it("stays out of the file that gets the response", function()
+        for i, type_it in ipairs { in_shell "usher %s", prompt } do
+            local event, file = "doomed" .. i, ("result%d.json"):format(i)
+            c:must(1, "add-event", event, "hall")
+            c:must(1, "book", event, "cy", "A1")
+            c:catch_up()
+            type_it(("cancel-event %s -w json > %s"):format(event, file))
+            t:wait "[y/N]"
+            t:line "y"
+            t:wait_last(function(last) return last:find "@default>$" or last == "[ended 0]" end)
+            local text = assert(io.open(c.dir .. "/" .. file)):read "a"
+            assert.is_nil(require("cjson").decode(text).dry_run)
+            assert.equal(0, c:must(1, "event", event, "--linearizable").counts.booked)
+            t = t:close()
+        end
+    end)
+
+    it("is skipped with --yes, and without a person", function()
+        for _, line in ipairs { "usher set k --yes | cat", "usher set k < /dev/null", "usher set k 2>&1 | cat",
+            "usher console -c 'set k'", "echo 'set k' | usher console" } do
+            c:must(1, "set", "k", "1")
+            shell(line)
+            t:wait "[ended 0]"
+            assert.is_nil(c:json(1, "get", "k", "--linearizable"), line)
+            t = t:close()
+        end
+    end)
+end)
