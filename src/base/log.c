@@ -1,6 +1,7 @@
 /* Formats log lines and writes them to stderr or to a sink. */
 #include "base/log.h"
 
+#include <poll.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -10,6 +11,9 @@
 
 #include "base/safe_text.h"
 
+#define TERMINAL_WAIT_MS 50
+
+static _Atomic unsigned dropped_lines;
 static _Atomic int log_level = LOG_INFO;
 static log_sink_cb log_sink;
 static void *log_sink_arg;
@@ -50,6 +54,15 @@ static size_t put_time(char *out, size_t cap)
     return n + (more > 0 ? (size_t)more : 0);
 }
 
+/* Tells whether stderr is a terminal that takes no output, as after Ctrl-S. A write would then
+ * block the node. Only the first such line waits. */
+static bool is_terminal_held(void)
+{
+    struct pollfd out = { .fd = STDERR_FILENO, .events = POLLOUT };
+    const int wait_ms = atomic_load(&dropped_lines) == 0 ? TERMINAL_WAIT_MS : 0;
+    return isatty(STDERR_FILENO) == 1 && poll(&out, 1, wait_ms) != 1;
+}
+
 void log_write(enum log_level level, const char *module, const char *fmt, ...)
 {
     if ((int)level < atomic_load(&log_level)) {
@@ -65,9 +78,14 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         log_sink(log_sink_arg, level, module, text);
         return;
     }
+    if (is_terminal_held()) {
+        atomic_fetch_add(&dropped_lines, 1);
+        return;
+    }
+    const unsigned dropped = atomic_exchange(&dropped_lines, 0);
     /* `line` starts with the terminal codes that erase the console's prompt. The next text is
      * written at offset `n`. If there is no prompt, that text overwrites the codes. */
-    char line[1200] = "\r\33[K";
+    char line[1280] = "\r\33[K";
     bool erase_prompt = atomic_load(&terminal_has_prompt);
     size_t n = erase_prompt ? strlen(line) : 0;
     if (atomic_load(&add_journal_priority)) {
@@ -75,8 +93,13 @@ void log_write(enum log_level level, const char *module, const char *fmt, ...)
         n += strlen(priorities[level]);
     }
     n += put_time(line + n, sizeof line - n);
-    int more =
-        snprintf(line + n, sizeof line - n, " %s %s: %s\n", level_names[level], module, text);
+    char gap[80] = "";
+    if (dropped > 0) {
+        (void)snprintf(gap, sizeof gap, " (%u lines were dropped while the terminal was held)",
+                       dropped);
+    }
+    int more = snprintf(line + n, sizeof line - n, " %s %s: %s%s\n", level_names[level], module,
+                        text, gap);
     if (more > 0) {
         n += (size_t)more < sizeof line - n ? (size_t)more : sizeof line - n - 1;
         ssize_t ignored = write(STDERR_FILENO, line, n);
