@@ -61,6 +61,12 @@ function M.take_client_options(o, words)
     return others
 end
 
+--- Any name counts, because `run` passes options on to a script.
+local function refuse_long_dash(item)
+    local message, hint = request_words.swallowed(item, function() return true end)
+    if message then program.fail("BADARG", message, hint) end
+end
+
 local function refuse_option(o, name, options, client)
     local known = {}
     for _, option in ipairs(program.join(options, client)) do known[option.name] = option.help and #option.name > 1 end
@@ -84,6 +90,7 @@ function M.parse(form, words, o)
     o.form, o.args, o.given, o.sent, o.literal_from = form, line.given, {}, {}, line.literal_from
     local function is_option(name) return options[name] or client[name] or name == "--help" end
     for _, item in ipairs(line.items) do
+        if not item.option then refuse_long_dash(item) end
         if not item.argument and item.option then
             refuse_option(o, item.option, options, client)
         elseif not item.argument then

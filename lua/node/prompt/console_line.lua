@@ -81,8 +81,8 @@ end
 ---@param line ConsoleLine
 local function command_words(line, text)
     local words, starts = split(text)
-    local definition = text:find "%s%-%-" and line.runtime.definition(words[1])
-    local function is_quoted(position) return not text:find("^%-%-", starts[position]) end
+    local definition = text:find "%s[-\xE2]" and line.runtime.definition(words[1])
+    local function is_quoted(position) return not text:find("^[-\xE2]", starts[position]) end
     if definition then
         local message, hint = request_words.swallowed_option(definition, words, is_quoted)
         if message then reject("BADARG", message, hint) end
