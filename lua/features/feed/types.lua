@@ -7,7 +7,7 @@ declare.object("Feed", "One page of the changes since a cursor. An ID is in at m
     { "orders", "Order[]", "The orders that are new or have changed, as they are now, oldest first." },
     { "events", "Event[]", "The events that are new or have changed, as they are now. A change of `counts` is one." },
     { "removed", "FeedRemoval[]", "The orders and events that are gone. The copy may never have had some of them." },
-    { "cursor", "string", "What to pass to the next call. It has at most 200 ASCII characters, and its form may change." },
+    { "cursor", "string", "What to pass to the next call, at most 200 ASCII characters. Its form may change." },
     { "more", "boolean", "True if the next page is ready. If it is false, the copy equals the cluster." },
     { "reset", "boolean", "True if the cursor was not valid. Empty the copy, and then store this page." },
     declare.INDEX,
