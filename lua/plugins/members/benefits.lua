@@ -215,8 +215,10 @@ local function give_discount(tx, order, id)
     if amount > 0 then
         local before = discount_total(tx, order)
         add_lines(tx, order, chosen, amount, true)
-        use.membership, use.lost = id, nil
-        if discount_total(tx, order) ~= before then use.percent = percent end
+        local has_changed = discount_total(tx, order) ~= before
+        -- A booking that comes back with its old discount may have another owner by now.
+        if has_changed or order.status == "held" or not use.membership then use.membership, use.lost = id, nil end
+        if has_changed then use.percent = percent end
         uses:put(order.id, use)
     else
         remove_discount(tx, order)
