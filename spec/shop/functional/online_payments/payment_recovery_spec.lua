@@ -56,6 +56,9 @@ for _, name in ipairs { "stripe", "mollie" } do
             c:must(1, "cancel", halved, half)
             for _, order in ipairs { refunded, halved } do shop:wait_until("order", order, { refund_owed = false }) end
             shell "rm -r DIR/default && mv DIR/image DIR/default"
+            -- By now the terms would refund nothing, or reject the cancellations.
+            c:must(1, "deploy-policy", ([[return policy { price = function() return 2500 end,
+                return_fee = function() %s end }]]):format(name == "stripe" and "return 2500" or 'deny "too late"'))
 
             local status, out, err = c:run("reconcile", "--record")
             assert.equal(0, status, err)
@@ -82,8 +85,9 @@ for _, name in ipairs { "stripe", "mollie" } do
             assert.matches(name == "stripe" and "^refunded; .*again" or "^refunded; .*no address", done.lost)
             assert.same({ "cancelled", "booked" },
                 { c:must(1, "order", refunded).status, c:must(1, "order", halved).status })
+            assert.equal(0, c:must(1, "order", refunded).balance)
             assert.is_nil(shop:warning "without an order")
-            c:must(1, "cancel", halved, half)
+            c:must(1, "cancel", halved, half, "--override", "lost in a restore")
 
             if name == "stripe" then -- The relay was down so far.
                 relay = process.start({ "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) },

@@ -26,17 +26,17 @@ end
 local REASON = "refunded at the payment provider"
 
 --- Cancels a booking whose buyer has been refunded, unless that would owe a further refund, as after a partial one.
---- A refund in full overrides the policy's terms, which would leave the buyer owing a fee or holding the tickets.
+--- The policy's terms are overridden. They would leave the buyer owing a fee, and today's fee could make the refund of
+--- one ticket look like that of the whole order.
 local function cancel_refunded(row)
-    local function is_covered(outcome) return outcome and (outcome.refund_owed or 0) <= row.pending end
     local outcome, _, code = usher.call("usher:cancel", { row.order, dry_run = true })
     local request = { row.order }
     local meets_terms = code == "DENIED" or outcome and (outcome.settlement or {}).fees
-    if meets_terms and is_covered(usher.call("usher:cancel", { row.order, override = REASON, dry_run = true })) then
+    if meets_terms then
         request.override = REASON
-    elseif not is_covered(outcome) then
-        return
+        outcome = usher.call("usher:cancel", { row.order, override = REASON, dry_run = true })
     end
+    if not outcome or (outcome.refund_owed or 0) > row.pending then return end
     local cancelled, message = usher.call("usher:cancel", request)
     row.done = cancelled and "cancelled"
     row.what_to_do = not cancelled and "cannot cancel the order: " .. message or nil
