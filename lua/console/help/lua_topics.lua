@@ -136,7 +136,7 @@ local function add_hooks(topics)
     end
     for _, field in ipairs(item_named(topics, "Hooks").field) do
         local name, signature = field.name:gsub("%?", ""), (item_named(topics, field.type) or field).type
-        local parameters = signature:match "%b()":gsub(": [^,)]+", "")
+        local parameters = signature:match "%b()":gsub("%??: [^,)]+", "")
         add("hooks." .. name, field.text, ("hooks = { %s = function%s\n    print(%q)\nend }"):format(name, parameters,
             name), field.text:find "^Only in a plugin" and "in a plugin" or "in a policy")
     end
