@@ -26,9 +26,11 @@
 
 /* A new leader continues the messages by their numbers, and an older node counts none for the seats
  * that a new chart renames. */
-#define RENAMES_LEVEL  6
+#define RENAMES_LEVEL     6
 /* The transaction in which the leader drops an order after `keep_ended`. */
-#define AGEING_COMMAND "drop-order"
+#define AGEING_COMMAND    "drop-order"
+/* The one in which it converts the orders of old versions. It precedes the entry's requests. */
+#define MIGRATING_COMMAND "migrate-orders"
 
 static const char *const words[] = {
 #define X(name, word, type) word,
@@ -99,6 +101,8 @@ struct message_builder {
     struct buf check_ins;
     struct buf blocked; /* The length-prefixed IDs of events with a blocked or unblocked place. */
     struct named_set named_orders, named_events, dropped_orders;
+    struct named_set migrated_orders, changed_after_migration;
+    bool erases_customer;
     struct order_acts acts;
     struct order_change change;
     struct buf body;
@@ -328,15 +332,37 @@ static void on_change(void *arg, const struct change *c)
     }
 }
 
+static void note_migration(struct message_builder *t, const struct entry_tx *tx,
+                           const struct effect *f)
+{
+    if (f->kind == EFFECT_ORDER_MIGRATE && span_is(tx->command, MIGRATING_COMMAND)) {
+        named_set_add(&t->migrated_orders, f->id);
+    } else if (f->kind == EFFECT_FORGET) { /* It does not name its orders. */
+        t->erases_customer = true;
+    } else if (named_set_has(&t->migrated_orders, f->id) &&
+               !span_is(tx->command, MIGRATING_COMMAND)) {
+        named_set_add(&t->changed_after_migration, f->id);
+    }
+}
+
+static bool needs_message(const struct message_builder *t, struct span id, bool gone)
+{
+    if (gone) {
+        return named_set_has(&t->dropped_orders, id);
+    }
+    if (named_set_has(&t->named_orders, id)) {
+        return false;
+    }
+    return !named_set_has(&t->migrated_orders, id) || t->erases_customer ||
+           named_set_has(&t->changed_after_migration, id);
+}
+
 /* Emits order.changed for a changed order that no message has named, such as a reissued one, and
- * for one that a command has deleted. Like the feed, it leaves out what has aged or been retired.
- */
+ * for one that a command has deleted. Ageing, retiring and migrating are no news for a receiver. */
 static void emit_unnamed_order(void *arg, const struct order *o, bool gone)
 {
     struct message_builder *t = arg;
-    const bool is_due = gone ? named_set_has(&t->dropped_orders, order_id(o))
-                             : !named_set_has(&t->named_orders, order_id(o));
-    if (!is_due) {
+    if (!needs_message(t, order_id(o), gone)) {
         return;
     }
     t->change.is_gone = gone;
@@ -471,6 +497,7 @@ static void read_effects(struct message_builder *t, const struct entry_tx *tx, s
     reader_init(&r, tx->effects.data, tx->effects.len);
     while (reader_left(&r) > 0 && effect_decode(&r, &f, scratch, &e) == 0) {
         copied += count_copied(&f);
+        note_migration(t, tx, &f);
         switch (f.kind) {
         case EFFECT_EVENT_PUT:
         case EFFECT_EVENT_SET:
@@ -540,6 +567,8 @@ bool change_messages(struct store *s, uint64_t index, struct span entry, unsigne
     named_set_free(&t.named_orders);
     named_set_free(&t.named_events);
     named_set_free(&t.dropped_orders);
+    named_set_free(&t.migrated_orders);
+    named_set_free(&t.changed_after_migration);
     buf_free(&t.blocked);
     buf_free(&t.removed);
     buf_free(&t.offers);
