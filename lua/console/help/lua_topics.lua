@@ -70,7 +70,7 @@ local function add_item(topics, item, name)
             local example, origin = description.example, nil
             -- An older form shows the example of its successor.
             if is_function and not example then example, origin = examples.of(item.superseded or name) end
-            return text.page(blocks, example, origin or example and example:find "^%l+ = " and "in a policy" or nil)
+            return text.page(blocks, example, origin or example and example:find "^[%l_]+ = " and "in a policy" or nil)
         end }
 end
 
