@@ -392,8 +392,34 @@ local function all_options(definition, wrappers)
     return options
 end
 
+--- Returns a function that calls `run` without some fields of the request.
+local function hiding(keys, run)
+    return run and function(tx, req)
+        local without = shallow_copy(req)
+        for _, key in ipairs(keys) do without[key] = nil end
+        return run(tx, without)
+    end
+end
+
+--- A wrapper may be older than an option of the command that declares `since`, so the wrapper keeps that name.
+local function without_taken_options(definition, wrappers)
+    local is_added, kept, taken = {}, {}, {}
+    for _, wrapper in ipairs(wrappers) do
+        for _, option in ipairs(wrapper.options) do is_added[option[1]:gsub("-", "_")] = true end
+    end
+    for _, option in ipairs(option_list(definition.options or NONE)) do
+        local key = option[1]:gsub("-", "_")
+        if option.since and is_added[key] then taken[#taken + 1] = key else kept[#kept + 1] = option end
+    end
+    if not taken[1] then return definition end
+    local out = shallow_copy(definition)
+    out.options, out.run, out.again = kept, hiding(taken, definition.run), hiding(taken, definition.again)
+    return out
+end
+
 --- Returns a wrapped command, or raises an error if the declarations do not fit together.
 local function wrapped(definition, wrappers)
+    definition = without_taken_options(definition, wrappers)
     local out = shallow_copy(definition)
     out.options, out.run = all_options(definition, wrappers), chain(definition, wrappers, "run")
     for _, wrapper in ipairs(wrappers) do

@@ -106,6 +106,13 @@ describe("a day", function()
         assert.same({ 23, "04:00" }, { hours("2020-09-06", "America/Santiago") })
     end)
 
+    it("leaves its option to a wrapper that has taken the name", function()
+        c:must(1, "policy", "deploy", [[return policy { wrappers = { events = { options = { { "day", "int" } },
+            run = function(_, req, proceed) return req.day and { proceed(req)[req.day] } or proceed(req) end } } }]])
+        finally(function() c:must(1, "policy", "deploy", "return policy {}") end)
+        assert.equal("first", events("events", "--from", "2020-01-01", "--day", "2"))
+    end)
+
     it("is suggested where a bare date is read as UTC", function()
         local _, _, err = c:run("events", "--from", "2020-01-05")
         assert.matches("2020-01-05 was read as UTC", err, 1, true)
