@@ -110,6 +110,7 @@ local shop = types.with_short_form("boolean or table", types.record {
         default_text = "all that `languages` lists", example = '{ "en", "de" }',
         help = "The languages that the shop offers." },
 }, function(path, value)
+    value = types.as_boolean(value)
     if type(value) == "boolean" then return value and {} end
     if type(value) ~= "table" then fail(path, "must be true, false or a table, not a %s", type(value)) end
     return value
@@ -149,6 +150,7 @@ local capacity = types.record {
 local fraction = {
     name = "number, 0.001 to 1",
     check = function(path, value)
+        value = types.as_number(value)
         if not (types.expect(path, value, "number") >= 0.001 and value <= 1) then
             fail(path, "must be between 0.001 and 1, such as 0.25 for a quarter, not %s", value)
         end
@@ -270,11 +272,12 @@ local CLUSTER = {
     order = 10,
     { "extends", types.string, per_node = true, show = false, example = '"base"',
         help = "The name of another profile. This profile inherits every top-level key that it does not set." },
-    { "merge", types.boolean, per_node = true, show = false, example = 'true, extends = "base"',
+    { "merge", require("base.shapes").of "boolean", per_node = true, show = false, example = 'true, extends = "base"',
         help = "With `true`, a table such as `web` also inherits the keys that it does not set, at any depth. Lists "
             .. "are still replaced, and the value `false` removes an inherited key. "
             .. "With `merge = false`, tables are replaced without a warning." },
-    { "nodes", types.list(address, { nonempty = true, unique = true }), required = '{ "localhost:6000" }',
+    { "nodes", types.list(address, { nonempty = true, unique = true, numbered = true }),
+        required = '{ "localhost:6000" }',
         per_node = true,
         help = "The nodes, as `\"host:port\"` or `\"[IPv6]:port\"`. `--id N` selects a node from this list, "
             .. "counting from 0. The first node bootstraps a new cluster.",

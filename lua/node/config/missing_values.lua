@@ -6,7 +6,8 @@
 --- and a profile that comes out differently depends on what is missing.
 ---
 --- Released profiles also compare a placeholder, measure it or look it up, for their optional settings. That gives only
---- a warning, for which the file runs with each such comparison reversed, and with a text for each missing value.
+--- a warning, for which the file runs with each such comparison reversed, and with a text for each missing value. So do
+--- a check that would have failed without the placeholder, and a variable whose text "false" counts as true.
 local types = require "node.config.types"
 local watched_operators = require "node.config.watched_operators"
 
@@ -52,15 +53,21 @@ local M = {}
 ---@field is_never_nil? boolean
 ---@field inputs table<string, MissingInput> By the problem of their placeholders.
 ---@field choices table<string, ConfigChoice>
+---@field switches table<string, string> The variables with a boolean default whose text stands for false.
 
 --- How a run differs from the first.
 ---@class ConfigChanges
 ---@field falsified? table<ConfigChoice, true> These values are `false`.
 ---@field present? table<ConfigChoice, true> These values are a text.
 ---@field reversed? table<ConfigChoice, true> These comparisons have the other outcome.
+---@field switched_off? string This one of the file's `switches` is `false`.
 
 --- The choices of a run, in the order in which it has met them.
----@alias ConfigMet { values: ConfigChoice[], comparisons: ConfigChoice[], lookups: ConfigChoice[] }
+---@class ConfigMet
+---@field values ConfigChoice[]
+---@field comparisons ConfigChoice[]
+---@field lookups ConfigChoice[]
+---@field has_failed_check? boolean With a value that is `false`, the file has called `error`, or failed an `assert`.
 
 --- Which functions pass a placeholder on. `tonumber` does so only in a file that fails on its nil, because
 --- `tonumber(env "PORT") or 6000` must keep working.
@@ -72,6 +79,9 @@ local GLOBALS = { "assert", "error", "ipairs", "next", "pairs", "select", "tonum
 local PROBLEMS_MAX = 200
 local IN_CONDITION = ", and a condition depends on it; for a condition, write %s(%q, false)"
 local SUBJECTS = { env = "the environment variable %s, which is not set", file = "the file %s, which cannot be read" }
+local IN_CHECK = "has a check that does not notice %s; for a condition, write %s(%q, false)"
+local AS_TRUE = "may depend on the environment variable %s, whose text `%s` counts as true in a condition; "
+    .. "unset the variable, or compare its text"
 local PRESENT = "1" -- It is also a number.
 
 --- The path from which `file` has read each text.
@@ -106,7 +116,8 @@ end
 --- Lets the file's library pass placeholders on. Returns a function that undoes this, because strings and the
 --- validation share that library.
 ---@param adapted ConfigAdaptation
-local function adapt_library(globals, adapted, excuse)
+---@param met ConfigMet
+local function adapt_library(globals, adapted, excuse, met)
     local originals, concat = {}, table.concat
     for name, f in pairs(string) do originals[name] = f end
     for name, f in pairs(originals) do rawset(string, name, passing_on(f, name, excuse)) end
@@ -118,7 +129,14 @@ local function adapt_library(globals, adapted, excuse)
         end
     end
     if excuse then -- The first run has passed the file's own checks, which may be about any profile.
-        globals.assert, globals.error = function(...) return ... end, function() return excuse end
+        function globals.assert(...)
+            met.has_failed_check = met.has_failed_check or not ...
+            return ...
+        end
+        function globals.error()
+            met.has_failed_check = true
+            return excuse
+        end
     end
     return function()
         for name, f in pairs(originals) do rawset(string, name, f) end
@@ -127,13 +145,20 @@ local function adapt_library(globals, adapted, excuse)
 end
 
 --- Returns the file's globals. `lacking(input, problem)` gives the value of something that is missing.
-local function new_globals(host, read, lacking)
-    local globals = {}
+---@param file ConfigFile
+---@param changes ConfigChanges
+local function new_globals(file, changes, lacking)
+    local globals, host, read = {}, file.host, file.read
     for _, name in ipairs(GLOBALS) do globals[name] = _G[name] end
     function globals.env(name, default)
         if types.is_unset(name) then return name end
         if type(name) ~= "string" then error("env needs the name of a variable", 2) end
-        local value = host.getenv(name) or default
+        local text = host.getenv(name)
+        if text and type(default) == "boolean" and types.as_boolean(text) == false then
+            file.switches[name] = text
+            if changes.switched_off == name then return false end
+        end
+        local value = text or default
         if value ~= nil then return value end
         local problem = ("the environment variable %s is not set"):format(name)
         return lacking({ reader = "env", name = name, problem = problem }, problem .. "; set it, or give env a default")
@@ -183,7 +208,7 @@ local function run_once(file, changes)
     local function input_of(value) return types.is_unset(value) and file.inputs[value.problem] or nil end
 
     local is_false_nil = false -- A `false` that stands for a placeholder must compare as that does.
-    local globals = new_globals(file.host, file.read, function(found, problem)
+    local globals = new_globals(file, changes, function(found, problem)
         local input = file.inputs[problem] or found
         file.inputs[problem] = input
         local choice = meet("values", input, "")
@@ -208,7 +233,7 @@ local function run_once(file, changes)
 
     local excuse = changes.falsified and types.unset "a value is missing"
     local adapted = file.adapted
-    local restore = adapted and adapt_library(globals, adapted, excuse)
+    local restore = adapted and adapt_library(globals, adapted, excuse, met)
     file.host.set_boolean_metatable(excuse and types.absorbing(function() return excuse end))
     math.randomseed(file.seed)
     local ok, result = pcall(file.host.call, globals, file.chunk)
@@ -267,19 +292,48 @@ local function warning_variant(choice, profiles)
     return { problem = problem, input = input, profiles = profiles }
 end
 
+--- Tells whether some profile has the placeholder with this problem. Validation then refuses that profile.
+local function is_used(value, problem, seen)
+    if types.is_unset(value) then return value.problem == problem end
+    if type(value) ~= "table" or seen[value] then return false end
+    seen[value] = true
+    for _, member in pairs(value) do
+        if is_used(member, problem, seen) then return true end
+    end
+    return false
+end
+
+--- Returns the warning for a check that a placeholder has passed, unless a profile needs that placeholder anyway.
+---@param file ConfigFile
+---@param input MissingInput
+---@return ConfigVariant?
+local function check_variant(file, input, profiles)
+    for problem, other in pairs(file.inputs) do
+        if other == input and is_used(profiles, problem, {}) then return nil end
+    end
+    local subject = SUBJECTS[input.reader]:format(input.name)
+    return { problem = IN_CHECK:format(subject, input.reader, input.name), input = input }
+end
+
 --- Runs the file, and returns its result and the variants of that.
 ---@param host ConfigHost
 ---@return any profiles, ConfigVariant[] variants
 function M.run(host)
     ---@type ConfigFile
     local file = { host = host, read = new_reader(host), seed = math.random(0), chunk = host.chunk, inputs = {},
-        choices = {} }
+        choices = {}, switches = {} }
     local profiles, first = run_adapted(file)
-    local variants = {}
+    local variants, switches, checked = {}, types.sorted_keys(file.switches), {}
     explore(first.values, function(choice, falsified)
         local has_run, result, met = run_once(file, { falsified = falsified })
         local problem = choice.input.problem .. IN_CONDITION:format(choice.input.reader, choice.input.name)
         variants[#variants + 1] = has_run and { problem = problem, profiles = result } or nil
+        local is_explained = false
+        for other in pairs(falsified) do is_explained = is_explained or checked[other] end
+        if met.has_failed_check and not is_explained then
+            checked[choice] = true
+            variants[#variants + 1] = check_variant(file, choice.input, profiles)
+        end
         return met.values
     end)
     explore(first.comparisons, function(choice, reversed)
@@ -292,6 +346,12 @@ function M.run(host)
         variants[#variants + 1] = has_run and warning_variant(choice, result) or nil
     end
     for _, choice in ipairs(first.lookups) do variants[#variants + 1] = warning_variant(choice, nil) end
+    for _, name in ipairs(switches) do
+        local has_run, result = run_once(file, { switched_off = name })
+        local problem = AS_TRUE:format(name, file.switches[name])
+        variants[#variants + 1] = { problem = problem, input = { reader = "env", name = name, problem = problem },
+            profiles = has_run and result or nil }
+    end
     return profiles, variants
 end
 
@@ -302,6 +362,7 @@ end
 ---@return string?
 function M.difference(path, value, variant)
     if types.is_unset(value) or value == variant then return nil end
+    if variant == false and types.as_boolean(value) == false then return nil end -- The key converts the text.
     if type(value) ~= "table" or type(variant) ~= "table" then return path end
     for _, side in ipairs { value, variant } do
         for _, key in ipairs(types.sorted_keys(side)) do

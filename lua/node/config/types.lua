@@ -34,7 +34,34 @@ local M = {}
 
 local fail, expect = shapes.fail, shapes.expect
 M.fail, M.expect, M.sorted_keys, M.suggestion = fail, expect, collections.sorted_keys, shapes.suggestion
-M.boolean, M.integer = shapes.of "boolean", shapes.integer
+
+local BOOLEANS = { ["true"] = true, yes = true, on = true, ["1"] = true, ["false"] = false, no = false, off = false,
+    ["0"] = false }
+
+--- Returns the boolean that a text such as "false" or "0" stands for, and any other value as it is. `env` and `file`
+--- return only text.
+---@param value any
+---@return any
+function M.as_boolean(value)
+    if type(value) ~= "string" or BOOLEANS[value:lower()] == nil then return value end
+    return BOOLEANS[value:lower()]
+end
+
+--- Like `as_boolean`, for a number.
+---@param value any
+---@return any
+function M.as_number(value) return type(value) == "string" and tonumber(value) or value end
+
+local function converting(convert, shape)
+    return { name = shape.name, check = function(path, value) return shape.check(path, convert(value)) end }
+end
+
+M.boolean = converting(M.as_boolean, shapes.of "boolean")
+
+---@param low integer
+---@param high integer
+---@return ConfigType
+function M.integer(low, high) return converting(M.as_number, shapes.integer(low, high)) end
 
 --- Returns a metatable with which every operator and every method of strings gives `result(operand, operand)`.
 ---@param result fun(a: any, b: any): any
@@ -117,12 +144,20 @@ function M.choice(noun, names)
     }
 end
 
---- Returns a list type.
+local function without_false(value)
+    if type(value) ~= "table" or shapes.list_fault(value) then return value end
+    local kept = {}
+    for _, entry in ipairs(value) do kept[#kept + 1] = entry or nil end
+    return kept
+end
+
+--- Returns a list type. An entry that is `false` is left out, as such a key is, unless the positions are `numbered`.
 ---@param item ConfigType
----@param options? { nonempty?: boolean, unique?: boolean }
+---@param options? { nonempty?: boolean, unique?: boolean, numbered?: boolean }
 ---@return ConfigType
 function M.list(item, options)
     local list = shapes.list(or_unset(item), options)
+    if not (options and options.numbered) then list = converting(without_false, list) end
     return { name = list.name, kind = "list", item = item, check = list.check }
 end
 

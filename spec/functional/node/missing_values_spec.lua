@@ -124,6 +124,46 @@ describe("a profile", function()
         assert.is_nil(show(with_data(('file(%q, "real")'):format(dir)), "live")) -- It exists, but cannot be read.
     end)
 
+    it("warns of a check that a missing variable has passed, unless a profile needs that variable", function()
+        for _, check in ipairs { 'if not env "NO_SUCH" then error "set it" end', 'assert(env "NO_SUCH", "set it")',
+            'assert(env "NO_SUCH_OTHER" or env "NO_SUCH")' } do
+            local profile, err = show(check .. " " .. with_data '"real"', "live")
+            assert.equal("real", profile.data)
+            assert.matches('warning: live has a check .* write env%("NO_SUCH", false%)', err)
+            assert.equal("", (select(2, show(check .. " " .. with_data '"real"', "live", { NO_SUCH = "1" }))))
+        end
+        local text = 'local function need(name) return env(name) or error(name) end ' .. with_data 'need "NO_SUCH"'
+        assert.equal("", (select(2, show(text, "default"))))
+    end)
+
+    it("warns if a condition has taken the text `false` for true", function()
+        for _, off in ipairs { "false", "0", "No" } do
+            local text = with_data 'env("SOME", false) and "trial" or "real"'
+            local profile, err = show(text, "live", { SOME = off })
+            assert.equal("trial", profile.data)
+            assert.matches("warning: live.data may depend on the environment variable SOME, whose text", err, 1, true)
+            assert.equal("", (select(2, show(text, "default", { SOME = off }))))
+            text = with_data 'env("SOME", false) == "true" and "trial" or "real"'
+            assert.equal("", (select(2, show(text, "live", { SOME = off }))))
+        end
+    end)
+
+    it("converts a variable for a key that needs a number or a boolean", function()
+        local text = [[return { default = { nodes = { "a:1" }, election_timeout_ms = env("TIMEOUT", 700),
+            web = { listen = "a:2", shop = env("SHOP", true), guests = { share = env("SHARE", 0.5) } } } }]]
+        local profile, err = show(text, "default", { TIMEOUT = "900", SHOP = "false", SHARE = "0.25" })
+        assert.same({ 900, false, 0.25, "" },
+            { profile.election_timeout_ms, profile.web.shop, profile.web.guests.share, err })
+        assert.matches("_ms: must be an integer", (select(2, show(text, "default", { TIMEOUT = "1s" }))))
+    end)
+
+    it("leaves `false` out of a list, except where the positions are the nodes' IDs", function()
+        local text = 'return { default = { nodes = { "a:1" }, outgoing = { false, "https://a.example" } } }'
+        assert.same({ "https://a.example" }, show(text, "default").outgoing)
+        assert.matches("nodes[1]: must be a string", select(2, show('return { default = { nodes = { false, "a:1" } } }',
+            "default")), 1, true)
+    end)
+
     it("removes an inherited key with `false`", function()
         local function child(keys)
             return show(([[local hook = { url = "https://a.example", secret = %q }
