@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
+#include "base/text.h"
 
 struct payment_method {
     struct span name;
@@ -22,6 +23,13 @@ static inline const struct payment_method *payment_method_of(struct span name)
         method++;
     }
     return method;
+}
+
+/* Returns the name with which the leader records a method that a request names. A till counts only
+ * "cash", so that stands for each of its spellings. Any other name is returned as it is. */
+static inline struct span payment_method_recorded(struct span name)
+{
+    return text_ieq(name, span_of("cash")) ? span_of("cash") : name;
 }
 
 #endif

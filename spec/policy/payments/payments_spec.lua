@@ -270,3 +270,19 @@ describe("ledger", function()
         client:grants("ledger " .. first[1].order)
     end)
 end)
+
+describe("the name of a method", function()
+    it("is recorded as `cash` in any spelling of that, and otherwise as it was given", function()
+        local h = house()
+        local first = h:grants "book 1 ann A1 --method Cash".order
+        local second = h:grants "hold 1 bob A2".order
+        for _ = 1, 2 do h:grants(("confirm %s --method CASH --reference r1"):format(second)) end
+        local third = h:grants "book 1 cy A3..A4 --unpaid".order
+        for _ = 1, 2 do h:grants(("pay %s 500 --method cAsh --reference r2"):format(third)) end
+        h:grants(("pay %s 700 --method Cheque"):format(third))
+        h:grants(("refund %s 100 --method Cash"):format(first))
+        assert.equal("payment 1000 cash, refund 100 cash", movements(h, first))
+        assert.equal("payment 1000 cash", movements(h, second))
+        assert.equal("payment 500 cash, payment 700 Cheque", movements(h, third))
+    end)
+end)

@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/payment_methods.h"
 #include "policy/engine/loading/load.h"
 #include "policy/response/response.h"
 #include "policy/response/settlement.h"
@@ -118,7 +119,9 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
         d->order.metadata = v->text;
         /* The metadata must be a JSON object. */
         return v->text.len <= JSON_TEXT_BYTES_MAX && v->text.data[0] == '{';
-    case ROLE_METHOD: d->order.payment.method = v->text; return v->text.len > 0;
+    case ROLE_METHOD:
+        d->order.payment.method = payment_method_recorded(v->text);
+        return v->text.len > 0;
     case ROLE_REFERENCE: d->order.payment.reference = v->text; return true;
     case ROLE_UNPAID: d->order.payment.unpaid = v->number != 0; return true;
     case ROLE_CODE: return true; /* tx:take itself reads discount and presale codes. */

@@ -29,7 +29,7 @@ struct span money_read_method(lua_State *L, int anchor)
         vm_rejectf(L, ERR_BADARG, "the payment method is empty");
     }
     lua_copy(L, -1, anchor);
-    return method;
+    return payment_method_recorded(method);
 }
 
 uint64_t money_read_date(lua_State *L)

@@ -73,7 +73,7 @@ static void read_request(lua_State *L, const char *const *names, const char *wha
                     vm_rejectf(L, ERR_BADARG, "the amount must be between 1 and %lld", PRICE_MAX);
                 }
             } else if (i == OPTION_METHOD) {
-                r->method = vm_check_span(L, -1, names[i]);
+                r->method = payment_method_recorded(vm_check_span(L, -1, names[i]));
                 lua_copy(L, -1, SLOT_METHOD);
             } else if (i == OPTION_REFERENCE) {
                 r->reference = vm_check_span(L, -1, names[i]);
@@ -129,7 +129,7 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
         bool kind_matches = entry.kind == kind || entry.kind == kind_by(entry.method, kind) ||
                             (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN);
         if (kind_matches && span_eq(entry.reference, r->reference) &&
-            (r->method.len == 0 || span_eq(entry.method, r->method))) {
+            (r->method.len == 0 || span_eq(payment_method_recorded(entry.method), r->method))) {
             return kind == LEDGER_PAYMENT ? entry.payment : serial;
         }
     }
@@ -361,7 +361,7 @@ static int tx_correct_method(lua_State *L)
     struct effect f = money_effect(L, money_check_order_id(L), LEDGER_REFUND);
     f.payment = entries_check_serial(L, PAYMENT_ARG, "the payment");
     f.amount = vm_check_integer(L, AMOUNT_ARG, "the amount");
-    struct span method = vm_check_span(L, METHOD_ARG, "the method");
+    struct span method = payment_method_recorded(vm_check_span(L, METHOD_ARG, "the method"));
     begin_change(L, f.id);
     struct ledger_entry payment = { .previous = ledger_newest(s, f.id) };
     while (payment.payment != f.payment && payment.previous != 0) {
