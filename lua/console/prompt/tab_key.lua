@@ -1,4 +1,5 @@
 --- Completes a console line from candidates and local paths.
+local command_line = require "base.command_line"
 local home_folder = require "console.prompt.home_folder"
 local line_help = require "console.prompt.line_help"
 local safe_text = require "base.safe_text"
@@ -98,22 +99,40 @@ local function format_candidates(items, width)
     return table.concat(lines, "\n")
 end
 
+--- Returns the value of a command's word that is being typed, and the quote that is open at its end, or "".
+local function read_partial(source)
+    local text, _, closed = command_line.word_at(source, 1)
+    if closed then return text, "" end
+    return text, select(3, command_line.word_at(source .. "'", 1)) and "'" or '"'
+end
+
+--- Returns what to type so that `text` continues a command's word, inside `quote` if that is not "".
+local function escaped(text, quote)
+    if quote == "'" then return (text:gsub("'", [['\'']])) end
+    return (text:gsub(quote == "" and "[%s'\"\\;]" or '["\\]', "\\%0"))
+end
+
 --- Handles the Tab key. Returns the text to insert at the cursor, and the text to show below the line. Both can be "".
 ---@param answer TabAnswer
 ---@param typed string the line up to the cursor
 ---@return string insert, string show
 function M.tab(answer, typed, width)
-    answer = path_completions(typed, answer.path_from) or answer
+    local paths = path_completions(typed, answer.path_from)
+    answer = paths or answer
     local items = answer.items or {}
     if #items == 0 then return "", safe_text.lines(answer.hint or "") end
-    local partial_word = typed:sub(answer.from + 1)
-    if #items == 1 then
-        local item = items[1]
-        return item.text:sub(#partial_word + 1) .. (item.open and "" or " "), ""
+    local partial_word, quote = typed:sub(answer.from + 1), ""
+    -- Paths are escaped already, and Lua and JSON are inserted as they are.
+    local is_word = not paths and line_help.command_of(typed) and not typed:match "%S*$":find "^[$%[{]"
+    if is_word then partial_word, quote = read_partial(partial_word) end
+    local function rest_of(text)
+        local rest = text:sub(#partial_word + 1)
+        return is_word and escaped(rest, quote) or rest
     end
+    if #items == 1 then return rest_of(items[1].text) .. (items[1].open and "" or quote .. " "), "" end
     local prefix = common_prefix(items)
     local extends_word = #prefix > #partial_word and prefix:sub(1, #partial_word) == partial_word
-    if extends_word then return prefix:sub(#partial_word + 1), "" end
+    if extends_word then return rest_of(prefix), "" end
     return "", format_candidates(safe_text.value(items), tonumber(width))
 end
 
