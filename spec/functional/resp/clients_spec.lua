@@ -129,7 +129,7 @@ describe("a Redis client", function()
         end
         assert.same({ "localhost", tostring(c.nodes[2].port) }, c:call(2, "SENTINEL", "get-master-addr-by-name", "x"))
         assert.same(others(1, 3), addresses(c:call(2, "SENTINEL", "sentinels", "x")))
-        assert.same(others(1, 3), addresses(c:call(2, "SENTINEL", "replicas", "x")))
+        assert.same({}, c:call(2, "SENTINEL", "replicas", "x")) -- Their ROLE would be "master".
         assert.same(others(2), addresses(c:call(2, "SENTINEL", "masters")))
         assert.equal("master", c:call(2, "ROLE")[1])
         local listener = c:connect(2)

@@ -2,9 +2,9 @@
  * the client with the nodes as sentinels and `usher` as the master name.
  *
  * Every node accepts writes, so a node reports itself as the master while it can serve requests. It
- * reports the other reachable nodes as replicas and sentinels. A node that cannot serve requests
- * reports the leader as the master. If it cannot reach a leader, it reports no master, and the
- * library tries the next node.
+ * reports the other reachable nodes as sentinels. It reports no replicas, because libraries refuse
+ * a replica whose ROLE is "master". A node that cannot serve requests reports the leader as the
+ * master. If it cannot reach a leader, it reports no master, and the library tries the next node.
  *
  *   https://redis.io/docs/latest/develop/reference/sentinel-clients/ */
 #include <stdio.h>
@@ -58,8 +58,8 @@ static size_t count_others(const struct cluster_status *st, const char *excluded
     return n;
 }
 
-/* Appends a node's description in Redis Sentinel's format. `others` is the number of other nodes,
- * which is reported both as "num-slaves" and as "num-other-sentinels". */
+/* Appends a node's description in Redis Sentinel's format. `others` is the number of other nodes.
+ */
 static void put_node(struct resp_conn *c, struct buf *b, struct span name, const char *address,
                      const char *flags, size_t others)
 {
@@ -79,24 +79,22 @@ static void put_node(struct resp_conn *c, struct buf *b, struct span name, const
     put_text(b, "flags");
     put_text(b, flags);
     put_text(b, "num-slaves");
-    put_text(b, number);
+    put_text(b, "0");
     put_text(b, "num-other-sentinels");
     put_text(b, number);
     put_text(b, "quorum");
     put_text(b, "1");
 }
 
-/* Appends an array that describes all reachable cluster members except `excluded`, in Redis
- * Sentinel's format. Each member is reported with `flags`. */
-static void put_others(struct resp_conn *c, struct buf *b, const struct cluster_status *st,
-                       const char *excluded, const char *flags)
+/* Appends an array that describes the other reachable cluster members as sentinels. */
+static void put_sentinels(struct resp_conn *c, struct buf *b, const struct cluster_status *st)
 {
-    size_t others = count_others(st, excluded);
+    size_t others = count_others(st, st->address);
     put_array(b, others);
     for (size_t i = 0; i < st->members_count; i++) {
         const char *address = st->members[i].address;
-        if (is_reachable_except(&st->members[i], excluded)) {
-            put_node(c, b, /*name=*/span_of(address), address, flags, others);
+        if (is_reachable_except(&st->members[i], st->address)) {
+            put_node(c, b, /*name=*/span_of(address), address, "sentinel", others);
         }
     }
 }
@@ -134,9 +132,9 @@ static void run_subcommand(struct resp_conn *c, struct resp_request *req,
     } else if (is_subcommand(req, "MASTER", 3) && master[0] != 0) {
         put_node(c, b, name, master, "master", count_others(st, master));
     } else if (is_subcommand(req, "REPLICAS", 3) || is_subcommand(req, "SLAVES", 3)) {
-        put_others(c, b, st, master, "slave");
+        put_array(b, 0);
     } else if (is_subcommand(req, "SENTINELS", 3)) {
-        put_others(c, b, st, st->address, "sentinel");
+        put_sentinels(c, b, st);
     } else {
         verb_fail(req, ERR_BADARG,
                   "SENTINEL GET-MASTER-ADDR-BY-NAME NAME | MASTERS | MASTER NAME | REPLICAS NAME | "
