@@ -11,6 +11,10 @@
 /* Returns true for a valid ID: 1 to ID_BYTES_MAX bytes of printable UTF-8 that do not start with
  * '-' and contain no spaces and none of `: * = / ,`. */
 bool text_is_id(struct span s);
+/* That rule, as the hint of an error. */
+#define TEXT_ID_RULE                                                                               \
+    "an ID does not start with a dash, and has 1 to 128 printable bytes without spaces or any of " \
+    ": * = / ,"
 /* Returns true for a valid seat label, which is an ID of at most SEAT_LABEL_BYTES_MAX bytes. */
 bool text_is_label(struct span s);
 bool text_is_utf8(struct span s);

@@ -82,8 +82,10 @@ static int parse_count(struct span word, struct span digits, uint32_t *count, st
 static int check_word(struct span word, const struct seat_word *w, struct error *e)
 {
     if (w->event.data != NULL && !text_is_id(w->event)) {
-        return error_set(e, ERR_BADARG, "'%.*s': the text before the ':' is not a valid event ID",
-                         SHOWN(word));
+        int rc = error_set(e, ERR_BADARG, "'%.*s': the text before the ':' is not a valid event ID",
+                           SHOWN(word));
+        error_hint(e, TEXT_ID_RULE);
+        return rc;
     }
     if (!text_is_label(w->label) || (w->to.data != NULL && !text_is_label(w->to))) {
         return invalid_value(e, word, "a seat such as A1, A1..A8, EVENT:A1, FLOOR*3 or A1=child");
@@ -182,7 +184,7 @@ static int json_seat_member(struct json_scan *s, struct buf *scratch, struct sea
     }
     if (is_data) {
         if (json_skip(s, token, at, &out->data)) {
-            return 0;
+            return json_check(out->data, e); /* The scanner allows more levels. */
         }
         *e = s->error;
         return e->code;
@@ -396,10 +398,7 @@ int arg_check(const struct arg_def *def, struct call_value *v, struct error *e)
     case ARG_CUSTOMER:
         if (!text_is_id(v->text)) {
             int rc = invalid_value(e, v->text, "a valid ID");
-            error_hint(e,
-                       "an ID does not start with a dash, and has 1 to %d printable bytes "
-                       "without spaces or any of : * = / ,",
-                       ID_BYTES_MAX);
+            error_hint(e, TEXT_ID_RULE);
             return rc;
         }
         return 0;

@@ -134,7 +134,9 @@ static struct order *next_version(struct store *s, const struct order *o, struct
 int check_id(struct span id, const char *what, struct error *e)
 {
     if (!text_is_id(id)) {
-        return error_set(e, ERR_BADARG, "%s is not a valid id", what);
+        int rc = error_set(e, ERR_BADARG, "%s is not a valid id", what);
+        error_hint(e, TEXT_ID_RULE);
+        return rc;
     }
     return 0;
 }

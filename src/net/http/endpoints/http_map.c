@@ -126,7 +126,7 @@ void http_map_serve(struct http_exchange *x)
     struct span event = path_id(x);
     uint64_t min_index, newest_seen = map_reader_responded_index(x->conn->server->o.service);
     if (!text_is_id(event)) {
-        respond_error(x, 0, ERR_BADARG, "", "this is not a valid event id");
+        respond_error(x, 0, ERR_BADARG, TEXT_ID_RULE, "this is not a valid event id");
         return;
     }
     if (!http_map_check_access(x) || !read_min_index(x, &min_index)) {

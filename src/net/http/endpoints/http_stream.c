@@ -545,7 +545,7 @@ static void open_stream(struct http_exchange *x, bool is_map_stream)
     uint64_t after;
     bool heartbeat = false;
     if (!text_is_id(event)) {
-        respond_error(x, 0, ERR_BADARG, "", "this is not a valid event id");
+        respond_error(x, 0, ERR_BADARG, TEXT_ID_RULE, "this is not a valid event id");
         return;
     }
     if (!read_parameters(x, &after, &heartbeat) ||
