@@ -91,8 +91,8 @@ local function is_deeper_than(value, depth)
     return false
 end
 
--- The decoder itself rejects JSON that is nested more deeply than this (JSON_DEPTH_MAX).
-local DECODER_DEPTH_MAX = 64
+-- The decoder itself rejects JSON that is nested more deeply than this (JSON_READ_DEPTH_MAX).
+local DECODER_DEPTH_MAX = 128
 
 --- Returns a new cjson module with its own settings, which start at the defaults.
 ---@return table cjson

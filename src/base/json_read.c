@@ -5,7 +5,7 @@
  * line and column.
  *
  * Invariants of struct json_scan:
- *   1. depth <= JSON_DEPTH_MAX. For each i < depth, bit i of `objects` is set if the container at
+ *   1. depth <= depth_max. For each i < depth, bit i of `objects` is set if the container at
  *      nesting level i is an object.
  *   2. After JSON_FAILED, every call returns JSON_FAILED.
  *   3. The read position `p` never passes `end`.
@@ -32,7 +32,7 @@ enum state {
     BROKEN
 };
 
-_Static_assert(JSON_DEPTH_MAX <= 128, "struct json_scan keeps one bit for each level");
+_Static_assert(JSON_READ_DEPTH_MAX <= 128, "struct json_scan keeps one bit for each level");
 
 void json_scan_init(struct json_scan *s, struct span text)
 {
@@ -43,6 +43,7 @@ void json_scan_init(struct json_scan *s, struct span text)
     /* An empty text may have a NULL pointer, and adding even 0 to NULL is undefined. */
     s->end = text.len > 0 ? text.data + text.len : text.data;
     s->state = WANT_VALUE;
+    s->depth_max = JSON_READ_DEPTH_MAX;
 }
 
 void json_scan_free(struct json_scan *s) { buf_free(&s->unescaped); }
@@ -292,7 +293,7 @@ static bool read_word(struct json_scan *s, const char *w)
 
 static enum json_token open_level(struct json_scan *s, bool object)
 {
-    if (s->depth == JSON_DEPTH_MAX) {
+    if (s->depth == s->depth_max) {
         return scan_fail(s, "nested too deeply");
     }
     /* s->objects has one bit per nesting level. The bit is set if that level is an object. */
@@ -458,6 +459,7 @@ int json_check(struct span text, struct error *e)
         return error_set(e, ERR_BADARG, "JSON: the text begins with a byte order mark");
     }
     json_scan_init(&s, text);
+    s.depth_max = JSON_DEPTH_MAX;
     do {
         token = json_next(&s);
     } while (token != JSON_DONE && token != JSON_FAILED);

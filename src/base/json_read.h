@@ -33,14 +33,15 @@ struct json_scan {
     struct span text; /* Valid until the next call of json_next(). */
     int64_t integer;
     double number;
-    unsigned depth;
+    unsigned depth, depth_max;
     uint64_t objects[2]; /* Bit d is set if nesting level d is an object. */
     int state;
     struct buf unescaped;
     struct error error;
 };
 
-/* Prepares a scanner for a JSON text, skipping any byte order mark. The text is not copied. */
+/* Prepares a scanner for a JSON text of up to JSON_READ_DEPTH_MAX levels, skipping any byte order
+ * mark. The text is not copied. */
 void json_scan_init(struct json_scan *s, struct span text);
 void json_scan_free(struct json_scan *s); /* Frees the scanner's buffer for unescaped strings. */
 /* Scans and returns the next token. Returns JSON_DONE after the complete value, and JSON_FAILED for

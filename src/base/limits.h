@@ -10,7 +10,10 @@
 /* The largest JSON text for event attributes or order metadata, which are meant for short notes,
  * not documents. */
 #define JSON_TEXT_BYTES_MAX     (64 * 1024)
+/* The nesting of the JSON that a request may have and a policy may store. */
 #define JSON_DEPTH_MAX          64
+/* The nesting of any other JSON. A response or a message wraps such a value in further levels. */
+#define JSON_READ_DEPTH_MAX     128
 /* The limits for a JSON text that a script encodes in one call: its size, and its number of values.
  * Encoding a text of this size blocks the event loop for about 300 ms. */
 #define JSON_BYTES_MAX          (32 << 20)

@@ -262,8 +262,9 @@ enum { TABLE = 1, KEY, BEST, CURRENT };
 struct next_search {
     bool may_pause;
     /* Tables, functions and userdata cannot be sorted, so such keys keep the order of lua_next().
-     * If KEY is such a key, `key_seen` becomes true once the loop has passed KEY. */
-    bool key_is_object, key_seen;
+     * If KEY is such a key, the loop begins after it. lua_next() finds it even if it was cleared.
+     */
+    bool key_is_object;
     uint64_t keys_scanned;
 };
 
@@ -276,8 +277,7 @@ static int next_work(lua_State *L, void *state)
         bool is_object = rank_type(lua_type(L, CURRENT)) == RANK_OBJECT;
         bool follows_key;
         if (s->key_is_object) {
-            follows_key = is_object && s->key_seen;
-            s->key_seen = s->key_seen || lua_rawequal(L, CURRENT, KEY);
+            follows_key = is_object;
         } else {
             follows_key = lua_isnil(L, KEY) || compare_keys(L, CURRENT, KEY) > 0;
         }
@@ -306,5 +306,8 @@ int sandbox_next(lua_State *L)
         .may_pause = slices_may_pause(L),
         .key_is_object = !lua_isnil(L, KEY) && rank_type(lua_type(L, KEY)) == RANK_OBJECT,
     };
+    if (s.key_is_object) {
+        lua_copy(L, KEY, CURRENT);
+    }
     return slices_run(L, next_work, &s, sizeof s);
 }

@@ -11,6 +11,7 @@
 #include <lauxlib.h>
 
 #include "sandbox/lua_json_parts.h"
+#include "sandbox/sandbox.h"
 
 static const char list_key; /* its address is the registry key of the list metatable */
 
@@ -26,9 +27,13 @@ static void push_list_mark(lua_State *L)
     lua_createtable(L, 0, 2);
     lua_pushliteral(L, "list");
     lua_setfield(L, -2, "__name");
-    /* Setting __metatable to false stops scripts from reading or replacing this metatable. */
-    lua_pushboolean(L, 0);
-    lua_setfield(L, -2, "__metatable");
+    /* All lists share the metatable, so sandboxed scripts get a read-only table in its place. Their
+     * setmetatable() takes that for the mark. */
+    if (sandbox_is_sandboxed(L)) {
+        lua_newtable(L);
+        sandbox_lock(L);
+        lua_setfield(L, -2, "__metatable");
+    }
     lua_pushvalue(L, -1);
     lua_rawsetp(L, LUA_REGISTRYINDEX, &list_key);
 }
@@ -47,6 +52,16 @@ bool lua_json_is_marked(lua_State *L, int index)
     lua_rawgetp(L, LUA_REGISTRYINDEX, &list_key);
     bool same = lua_rawequal(L, -1, -2) != 0;
     lua_pop(L, 2);
+    return same;
+}
+
+bool lua_json_stands_for_mark(lua_State *L, int index)
+{
+    int top = lua_gettop(L);
+    index = lua_absindex(L, index);
+    bool same = lua_rawgetp(L, LUA_REGISTRYINDEX, &list_key) == LUA_TTABLE &&
+                lua_getfield(L, -1, "__metatable") == LUA_TTABLE && lua_rawequal(L, -1, index);
+    lua_settop(L, top);
     return same;
 }
 

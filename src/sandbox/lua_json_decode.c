@@ -80,7 +80,7 @@ struct decoder {
     bool may_pause;
     int result; /* The stack index of the result. */
     unsigned depth;
-    struct decoded_table open[JSON_DEPTH_MAX + 1]; /* The scanner limits the depth. */
+    struct decoded_table open[JSON_READ_DEPTH_MAX + 1]; /* The scanner limits the depth. */
 };
 
 /* Moves the values above the stack index `table` into the table there, which is created if

@@ -71,8 +71,8 @@ struct encoder {
     struct keys keys;
     bool keys_collide;
     struct sorted_keys sorting;
-    unsigned depth;
-    struct open_table open[JSON_DEPTH_MAX];
+    unsigned depth, depth_max;
+    struct open_table open[JSON_READ_DEPTH_MAX];
 };
 
 /* The encoder checks its limits and charges the budget after this many values or output bytes. */
@@ -207,7 +207,7 @@ static struct span text_at(lua_State *L, int index)
 
 static void open_table(struct encoder *c)
 {
-    if (c->depth >= JSON_DEPTH_MAX || (c->is_cjson && c->depth >= c->cjson.max_depth)) {
+    if (c->depth >= c->depth_max || (c->is_cjson && c->depth >= c->cjson.max_depth)) {
         raise_unencodable(c, 0, "a table nested too deeply (or into itself)");
     }
     luaL_checkstack(c->L, 2 * FEW_MEMBERS + SCRATCH_SLOTS, "JSON");
@@ -465,8 +465,8 @@ static bool take_step(struct encoder *c, struct open_table *t)
 }
 
 /* Begins to append the JSON for the value at `index` to `out`. `other` is a callback that encodes
- * userdata, or NULL. The caller has set c->is_cjson and, if that is true, c->cjson. In a sandbox,
- * the work is charged to the script's budget. */
+ * userdata, or NULL. The caller has set c->depth_max, c->is_cjson and, if that is true, c->cjson.
+ * In a sandbox, the work is charged to the script's budget. */
 static void begin_encoding(struct encoder *c, lua_State *L, int index, struct buf *out,
                            lua_json_other_cb other)
 {
@@ -496,12 +496,24 @@ static bool finish_encoding(struct encoder *c)
     return true;
 }
 
-void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
+static void encode_at_once(lua_State *L, int index, struct buf *out, lua_json_other_cb other,
+                           unsigned depth_max)
 {
     struct encoder c;
     c.is_cjson = false;
+    c.depth_max = depth_max;
     begin_encoding(&c, L, index, out, other);
     (void)finish_encoding(&c);
+}
+
+void lua_json_encode(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
+{
+    encode_at_once(L, index, out, other, JSON_DEPTH_MAX);
+}
+
+void lua_json_encode_response(lua_State *L, int index, struct buf *out, lua_json_other_cb other)
+{
+    encode_at_once(L, index, out, other, JSON_READ_DEPTH_MAX);
 }
 
 /* ---- json.encode --------------------------------------------------------- */
@@ -591,6 +603,7 @@ static int l_encode(lua_State *L)
 {
     struct encoder c;
     luaL_checkany(L, 1);
+    c.depth_max = JSON_READ_DEPTH_MAX;
     c.is_cjson = read_settings(L, 2, &c.cjson);
     lua_settop(L, 1);
     struct buf *out = push_buffer(L);

@@ -19,6 +19,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "sandbox/load_text.h"
+#include "sandbox/lua_json.h"
 #include "sandbox/sandbox_budget.h"
 
 bool sandbox_is_sandboxed(lua_State *L) { return lua_getallocf(L, NULL) == sandbox_alloc; }
@@ -92,14 +93,24 @@ static int base_rawset(lua_State *L)
     return 1;
 }
 
-/* Implements setmetatable, but rejects __gc metamethods. */
+/* Implements setmetatable, but rejects __gc metamethods. It accepts whatever getmetatable returns,
+ * because the usual deep copy passes that on. */
 static int base_setmetatable(lua_State *L)
 {
+    if (lua_isboolean(L, 2) && !lua_toboolean(L, 2)) { /* The original's metatable is locked. */
+        lua_settop(L, 1);
+        lua_pushnil(L);
+    }
     int type = lua_type(L, 2);
     luaL_checktype(L, 1, LUA_TTABLE);
     luaL_argexpected(L, type == LUA_TNIL || type == LUA_TTABLE, 2, "nil or table");
-    if (luaL_getmetafield(L, 1, "__metatable") != LUA_TNIL) {
+    if (luaL_getmetafield(L, 1, "__metatable") != LUA_TNIL && !lua_json_is_marked(L, 1)) {
         return luaL_error(L, "cannot change a protected metatable");
+    }
+    if (type == LUA_TTABLE && lua_json_stands_for_mark(L, 2)) {
+        lua_settop(L, 1);
+        lua_json_mark_list(L);
+        return 1;
     }
     if (type == LUA_TTABLE) {
         lua_pushstring(L, "__gc");

@@ -41,7 +41,7 @@ end
 --- JSON sees only a table's own entries, and a read-only library such as `math` has none.
 local function hides_content(value)
     local meta = getmetatable(value)
-    if meta == false then -- A json.list has a protected metatable too.
+    if meta == false then
         local iterate, state, start = pairs(value)
         return any_next(value) == nil and iterate(state, start) ~= nil
     end

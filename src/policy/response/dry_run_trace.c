@@ -39,7 +39,7 @@ void trace_put(lua_State *L, struct buf *out)
     json_field_bool(out, "dry_run", true);
     json_put_key(out, "rules");
     push_trace(L);
-    lua_json_encode(L, -1, out, render_object);
+    lua_json_encode_response(L, -1, out, render_object);
     lua_pop(L, 1);
     diagnostics_put(p, out);
 }

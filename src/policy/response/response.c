@@ -243,7 +243,7 @@ void response_put(lua_State *L, int index, struct span settlement)
     if (lua_isnil(L, value)) {
         buf_put(&out->json, "{}", 2);
     } else if (!render_object_at(L, value, &out->json, adds_members ? 0 : log_index)) {
-        lua_json_encode(L, value, &out->json, render_object);
+        lua_json_encode_response(L, value, &out->json, render_object);
     }
     if (is_table) {
         record_order_members(L, value, out);

@@ -239,8 +239,7 @@ static void test_round_trip(void **state)
     run("assert(json.encode{user(1)} == '[{\"u\":1}]')");
     run("assert(json.is_list(json.decode'[]') and not json.is_list{} and json.is_list{1})");
     run("assert(json.encode'\\u{e4}\\127' == '\"\\u{e4}\\\\u007f\"')");
-    run("local l = json.list{} assert(getmetatable(l) == false) assert(not pcall(setmetatable, l, "
-        "{}))");
+    run("assert(json.encode(setmetatable({}, getmetatable(json.list{}))) == '[]')");
     run("local l = json.list{} l[1] = 5 assert(json.list(l) == l and json.encode(l) == '[5]')");
 }
 
@@ -269,7 +268,7 @@ static void test_unencodable_values_are_rejected(void **state)
         "assert(not pcall(json.list, setmetatable({}, {})))");
     run("assert(json.encode{1} == '[1]' and not pcall(json.encode, {2, print}))\n"
         "assert(json.encode{3} == '[3]' and json.encode{4} == '[4]')");
-    run("local deep = 1 for _ = 1, 64 do deep = {deep} end json.encode(deep)\n"
+    run("local deep = 1 for _ = 1, 128 do deep = {deep} end json.encode(deep)\n"
         "assert(not pcall(json.encode, {deep}))");
 }
 

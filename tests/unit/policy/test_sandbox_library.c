@@ -34,6 +34,39 @@ static void test_iteration_order(void **state)
     close_vm(&vm);
 }
 
+static void test_next_after_cleared_object(void **state)
+{
+    (void)state;
+    struct vm vm;
+    open_vm(&vm);
+    assert_succeeds(&vm,
+                    "local t, n = { a = 1, 2 }, 0 for i = 1, 50 do t[{}] = i end "
+                    "for k in next, t do t[k], n = nil, n + 1 end return { n = n }",
+                    "{\"n\":52,\"index\":0}");
+    close_vm(&vm);
+}
+
+/* Both usual deep copies work on decoded JSON, but no script can change the metatable of all lists.
+ */
+static void test_deep_copy(void **state)
+{
+    (void)state;
+    struct vm vm;
+    open_vm(&vm);
+    assert_succeeds(
+        &vm,
+        "local function copy(v, of_meta) if type(v) ~= 'table' then return v end "
+        "local out, meta = {}, getmetatable(v) "
+        "for k, item in pairs(v) do out[k] = copy(item, of_meta) end "
+        "return setmetatable(out, of_meta and copy(meta, true) or meta) end "
+        "return { a = copy(json.decode '[[],[1]]'), b = copy(json.decode '[[1]]', true), "
+        "c = setmetatable(json.decode '[]', { __index = { x = 5 } }).x }",
+        "{\"a\":[[],[1]],\"b\":[[1]],\"c\":5,\"index\":0}");
+    assert_rejected(&vm, "getmetatable(json.list {}).__index = {}", "INTERNAL", "read-only");
+    assert_rejected(&vm, "rawset(getmetatable(json.list {}), '__len', 1)", "INTERNAL", "read-only");
+    close_vm(&vm);
+}
+
 /* A loop may remove or change fields, and lists with holes are visited in order. */
 static void test_pairs_changes(void **state)
 {
@@ -218,6 +251,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_iteration_order),
+        cmocka_unit_test(test_next_after_cleared_object),
+        cmocka_unit_test(test_deep_copy),
         cmocka_unit_test(test_pairs_changes),
         cmocka_unit_test(test_sort_is_stable),
         cmocka_unit_test(test_no_addresses_in_strings),

@@ -4,8 +4,10 @@ local helpers = require "engine.order_helpers"
 local is_internal = require "features.policies.is_internal_key"
 
 --- Parses a value as JSON. Text that does not look like JSON is taken as a string, so that `set mode strict` works.
-local function value_of(text)
+local function value_of(tx, text)
     local value, message = json.decode(text)
+    -- json.decode reads more levels than a key can store, and tx:raw rejects those.
+    if type(value) == "table" then tx:raw((text:gsub("^\u{FEFF}", ""))) end
     if value ~= nil or text == "null" then return value end
     -- Text that starts with [, { or " was meant as JSON, so report the syntax error.
     if message and text:find('^%s*[%[{"]') then deny { code = "BADARG", message = "value: " .. message } end
@@ -23,7 +25,7 @@ end
 --- Implements `set`, which stores a value, or deletes the key if no value is given.
 local function set(tx, req)
     local key = key_of(req.key)
-    local value = req.value and value_of(req.value)
+    local value = req.value and value_of(tx, req.value)
     tx:set(key, value)
     return { key = key, value = value }
 end
