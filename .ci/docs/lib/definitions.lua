@@ -16,6 +16,7 @@ local function argument_of(spec, option, is_in_secret)
         many = spec.many or false, value = placeholder, choices = choices,
         default = spec.default and tostring(spec.default), complete = spec.complete and true, help = spec.help,
         means = spec.means, personal = spec.personal, selects = spec.selects, superseded = spec.superseded,
+        empty_is_all = spec.empty_is_all,
         secret = spec.secret or spec.personal or is_in_secret and (not option or name == "after") or nil }
 end
 

@@ -200,6 +200,8 @@ end
 --- Returns whether any response may have a field, because of a dry run or the end of a page.
 ---@param name string
 ---@return boolean
-function M.is_common_field(name) return name == "more" or name == "next" or M.response "DryRun".fields[name] ~= nil end
+function M.is_common_field(name)
+    return name == "more" or name == "next" or name == "warnings" or M.response "DryRun".fields[name] ~= nil
+end
 
 return M

@@ -138,6 +138,7 @@ object("Argument", "An argument or option of a command.", {
     { "means?", "string", "Its kind of value, such as `order` or `currency`, if the type does not say that." },
     { "personal?", "boolean", "True if it is declared as personal data." },
     { "selects?", "boolean", "Whether omitting it widens what the command lists or changes, if that is declared." },
+    { "empty_is_all?", "boolean", "True if an empty list still means all, although that form is superseded." },
     { "superseded?", "string", "The form to use instead of this option." },
 })
 

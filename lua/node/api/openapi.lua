@@ -71,6 +71,7 @@ local function argument_schema(argument)
     -- An argument with the flag `many` needs an array schema. If `type_override` is set, `item` already is that schema.
     local needs_array = argument.many and not type_override
     local result = needs_array and { type = "array", items = item } or item
+    result.minItems = argument.empty_is_all and 1 or nil
     result.description = argument.help and sentence(argument.help)
     result["x-usher-kind"] = argument.type and kinds.of(argument)
     return result

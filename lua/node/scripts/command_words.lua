@@ -10,6 +10,9 @@ local version = require "node.scripts.version"
 
 local M = {}
 
+--- A command's name and arguments. `empty_list` is the key of an argument that was an empty list, and so means "all".
+---@alias CommandWords { [integer]: string, empty_list: string? }
+
 local COMMON_OPTIONS = request_words.COMMON_OPTIONS
 
 local NAMES = set_of "string customer event order chart seat"
@@ -90,6 +93,7 @@ local function prepare(definition)
         list[i] = { key = (argument.name:gsub("-", "_")), flag = argument.option and "--" .. argument.name,
             type = argument.type, many = argument.many, required = argument.required, default = argument.default,
             means = argument.means, selects = selectors.is_selector(definition, argument),
+            empty_is_all = argument.empty_is_all,
             has_pairs = argument.option and argument.many and argument.value:find "^%u+=%u+",
             has_commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) }
     end
@@ -147,12 +151,17 @@ local function is_omitted(value, argument)
     return value == false and argument.selects and version.has "nil_filters"
 end
 
+local function note_empty(line, value, argument)
+    local is_empty = type(value) == "table" and next(value) == nil
+    if is_empty and (argument.flag or is_list(value)) then line.empty_list = argument.key end
+end
+
 --- Converts a table of positional and named arguments. Raises an error, for its caller's caller, if the table has an
 --- entry that the command does not accept.
 ---@param name string
 ---@param definition? table Without it the command is sent anyway, so that the node's error can suggest another name.
 ---@param arguments table
----@return string[]
+---@return CommandWords
 function M.of_table(name, definition, arguments)
     local line, values = { name, nil, nil, nil, nil, nil, nil, nil }, { nil } -- Growing them is slow.
     if not definition then
@@ -182,6 +191,7 @@ function M.of_table(name, definition, arguments)
             if problem then error(("%s: `%s` %s"):format(name, argument.key, problem), 3) end
             if keeps_type(name, argument) then value = json.encode(value) end
             if argument.has_commas then value = joined(value) end
+            if argument.empty_is_all then note_empty(line, value, argument) end
             if not argument.flag then
                 append_values(values, argument.type == "json" and of_value(value, argument) or value, argument)
             elseif argument.many and type(value) == "table" then
@@ -198,7 +208,9 @@ function M.of_table(name, definition, arguments)
                 if problem then error(("%s: `%s` %s"):format(name, argument.key, problem), 3) end
                 if keeps_type(name, argument) then value = json.encode(value) end
                 if argument.many and argument.type ~= "json" then
+                    if argument.empty_is_all and #values == before then note_empty(line, value, argument) end
                     append_values(values, value, argument)
+                    if #values > before and line.empty_list == argument.key then line.empty_list = nil end
                 else
                     values[#values + 1] = of_value(argument.has_commas and joined(value) or value, argument)
                 end

@@ -15,8 +15,8 @@ local function is_strict() return version.has "strict_order_fields" end
 local ELSEWHERE = { tickets = "tickets", refunded = "ledger", first_held_at = "explain", changed_at = "explain",
     policy = "explain", unjudged = "explain" }
 
--- A dry run adds the first four to any response. Code that looks for a list's last row reads the next two.
-local OTHER_FIELDS = "dry_run trace printed costs more next id"
+-- Any response may get the first five. Code that looks for a list's last row reads the next two.
+local OTHER_FIELDS = "dry_run trace printed costs warnings more next id"
 local known
 
 local function known_fields()

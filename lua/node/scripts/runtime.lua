@@ -66,6 +66,12 @@ local function send(...)
     return received(host.call(...))
 end
 
+---@param words CommandWords
+local function send_words(words)
+    if words.empty_list then return require("node.scripts.empty_lists").send(host, send, words) end
+    return send(table.unpack(words))
+end
+
 local function table_arguments(name, arguments) return command_words.of_table(name, host.define(name), arguments) end
 
 local function is_list(value) return type(value) == "table" and json.is_list(value) end
@@ -93,7 +99,7 @@ local function call(name, ...)
     if name == M.usher then error(COLON:format "call", 2) end
     local words, problem = call_arguments(true, name, ...)
     if not words then return reject_arguments(problem) end
-    return send(table.unpack(words))
+    return send_words(words)
 end
 
 -- ---- Lists ---------------------------------------------------------------------------
@@ -262,7 +268,7 @@ local function new_caller(key)
         if host.define(name) then
             local words, problem = call_arguments(false, name, ...)
             if not words then return reject_arguments(problem) end
-            return all_pages(words, send(table.unpack(words)))
+            return all_pages(words, send_words(words))
         end
         -- Avoid a tail call, because an error message would then lack the script's line number.
         local results = table.pack(call_unknown(name, ...))

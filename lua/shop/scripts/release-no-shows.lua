@@ -173,7 +173,7 @@ end
 -- ---- Cancelling
 
 --- Returns the `cancel` arguments for the order's seats at this event, and the number of tickets at this event. If all
---- of the order's seats are at this event, the list is empty. An empty list makes `cancel` cancel the whole order.
+--- of the order's seats are at this event, there is no list, so that `cancel` ends the whole order.
 local function places_here(order)
     local places, people = json.list(), 0
     for _, place in ipairs(order.seats) do
@@ -184,7 +184,7 @@ local function places_here(order)
             places[#places + 1], people = word, people + place.count
         end
     end
-    return #places < #order.seats and places or json.list(), people -- an empty list means the whole order
+    return #places < #order.seats and places or nil, people
 end
 
 --- Cancels the seats, unless the guest was checked in while the script was running. Without --yes, it only tries.
@@ -195,7 +195,9 @@ local function cancel(order, places)
     local admissions, message, code = usher.admissions { event = event, order = order.id, linearizable = true }
     if not admissions then return nil, message, code end
     if admissions[1].admitted > 0 then return false end
-    return usher.cancel { order = order.id, seats = places, dry_run = not yes or nil }
+    local request = { order = order.id, dry_run = not yes or nil }
+    request.seats = places
+    return usher.cancel(request)
 end
 
 local released, seats, failed = 0, 0, 0

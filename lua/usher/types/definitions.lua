@@ -264,6 +264,9 @@ function RecordSet:each(where, options) end
 ---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
 --- [certain names](../operate/privacy.md#masking) are always masked. A secret `token` is also never stored.
 ---@field personal? boolean From version 0.8.0, whether the value is about a person. It is masked like a secret.
+---@field empty_is_all? boolean For built-in commands, an empty list is a superseded way to omit it.
+---@field since? string For an option of a built-in command, the version that adds it. A wrapper's option of the same
+--- name takes its place.
 ---@field selects? boolean From version 0.8.0, whether omitting it widens what the command lists or changes. A script
 --- then [cannot pass nil](../program/lua.md#omit-an-argument). By default, Usher goes by its type and kind.
 ---@field superseded? string From version 0.8.0, the option to use instead, such as `"--not-before"`. It

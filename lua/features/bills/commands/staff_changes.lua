@@ -267,7 +267,7 @@ return {
         args = {
             ORDER,
             { "amount", "money", help = "the new price in minor units" },
-            { "seats", "seat", selects = true, many = true, optional = true,
+            { "seats", "seat", selects = true, many = true, optional = true, empty_is_all = true,
                 help = "the tickets that cost this amount together" },
         },
         options = { REASON, METHOD, REFERENCE, helpers.AS_QUOTED },

@@ -32,7 +32,7 @@ return command {
         Once the order has had a payment, this needs a manager. `set-price` gives a free ticket a price again.]],
     args = {
         { "order", "order", help = "the order's ID" },
-        { "seats", "seat", selects = true, many = true, optional = true,
+        { "seats", "seat", selects = true, many = true, optional = true, empty_is_all = true,
             help = "seats or ticket codes; the default is the whole order" },
     },
     options = {

@@ -123,7 +123,7 @@ return {
         description = [[Unblocks seats that `keep-house-seats` has blocked, at every performance of the event's
             production. These seats are also no longer blocked at performances that are added later. Seats that are
             blocked for another reason stay blocked.]],
-        args = { EVENT, { "seats", "seat", selects = true, many = true, optional = true,
+        args = { EVENT, { "seats", "seat", selects = true, many = true, optional = true, empty_is_all = true,
             help = "only these seats; defaults to all" } },
         options = { ONE_DATE },
         errors = {

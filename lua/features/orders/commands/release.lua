@@ -88,7 +88,7 @@ local function cancel_seat(tx, req)
 end
 
 local function order_of(kind) return { "order", "order", means = kind, help = "the order's ID" } end
-local SEATS = { "seats", "seat", selects = true, many = true, optional = true,
+local SEATS = { "seats", "seat", selects = true, many = true, optional = true, empty_is_all = true,
     help = "only these seats; defaults to all" }
 
 return {

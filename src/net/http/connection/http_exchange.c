@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "net/http/connection/http_conn.h"
+#include "net/http/reading/named_arguments.h"
 
 #define SPARE_MAX       1024
 #define SPARE_BYTES_MAX 4096 /* Larger buffers are freed instead of pooled. */
@@ -83,7 +84,7 @@ void exchange_free(struct http_exchange *x)
     buf_recycle(&x->args.spans, SPARE_BYTES_MAX);
     buf_recycle(&x->headers, SPARE_BYTES_MAX);
     buf_recycle(&x->response, SPARE_BYTES_MAX);
-    x->args.count = 0;
+    arg_list_clear(&x->args);
     x->next = h->spare;
     h->spare = x;
     h->spare_count++;
@@ -173,7 +174,11 @@ static void on_service_result(struct request *r, const struct answer *a)
     if (a->code != 0 && x->only_success) {
         respond_failure(x, a);
     } else {
-        x->on_result(x, a);
+        struct buf scratch = BUF_INIT;
+        struct answer warned = *a;
+        warned.json = a->code == 0 ? named_arguments_warned(&x->args, a->json, &scratch) : a->json;
+        x->on_result(x, &warned);
+        buf_free(&scratch);
     }
 }
 

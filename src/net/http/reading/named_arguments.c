@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/json_find.h"
 #include "base/json_read.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -35,6 +36,7 @@ struct collector {
     struct buf text;               /* The bytes of all values, one after another. */
     struct buf given;              /* An array of `count` elements of struct collected_value. */
     size_t count;
+    bool has_empty_list; /* As in struct arg_list. */
     struct error *e;
 };
 
@@ -326,10 +328,11 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     if (token != JSON_LIST || !def->many) {
         return collect_json_value(g, def, s, token, value_start);
     }
-    while (true) {
+    for (size_t earlier = g->count;;) {
         value_start = s->p;
         token = json_next(s);
         if (token == JSON_LIST_END) {
+            g->has_empty_list = g->has_empty_list || (def->empty_is_all && g->count == earlier);
             return 0;
         }
         while (value_start < s->p && strchr(" \t\n\r,", *value_start) != NULL) {
@@ -479,5 +482,20 @@ int named_arguments_put(const struct command_def *def, const struct named_argume
         rc = supply(&g, g.guest->customer, span_of(given->guest));
     }
     buf_free(&scratch);
+    out->has_empty_list = g.has_empty_list;
     return write_args(&g, rc == 0 ? fill_gaps(&g) : rc, out);
+}
+
+struct span named_arguments_warned(const struct arg_list *args, struct span json,
+                                   struct buf *scratch)
+{
+    if (!args->has_empty_list || json.len == 0 || json.data[0] != '{') {
+        return json;
+    }
+    buf_put_str(scratch,
+                "{\"warnings\":[\"an empty list was read as all; omit the argument to mean "
+                "all, and send no request to mean none\"]");
+    json_put_all_members(scratch, json);
+    buf_put_u8(scratch, '}');
+    return scratch->failed ? json : buf_span(scratch);
 }

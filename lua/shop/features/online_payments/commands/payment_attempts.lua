@@ -424,7 +424,7 @@ return {
             { "amount", "money", help = "the total that the buyer saw; fails if the balance differs" },
             { "require-answers", "bool", help = "fail if a required question of a held order is not answered" },
             { "checkout", "bool", help = "make the checks for a buyer, and return the field `checkout`" },
-            { "customer", "customer", selects = true, many = true,
+            { "customer", "customer", selects = true, many = true, empty_is_all = true,
                 help = "with --checkout, a customer whose orders may be paid" },
             { "slow", "bool", help = "with --checkout, fail if an event starts before the attempt expires" },
             { "poll", "duration", help = "for the provider's plugin: add its job `poll` with this delay" },

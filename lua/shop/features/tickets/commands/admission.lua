@@ -415,7 +415,7 @@ return {
             response has its `balance`.]],
         args = {
             { "order", "order", help = "the order's ID" },
-            { "seats", "seat", selects = true, many = true, optional = true,
+            { "seats", "seat", selects = true, many = true, optional = true, empty_is_all = true,
                 help = "only these seats; defaults to all" },
         },
         options = {

@@ -4,6 +4,7 @@ export default {
         "title": "Gift cards and codes",
         "intro": "Creating a code records no payment. To sell gift cards, use the plugin Extras.",
         "new": "New codes",
+        "no-dates-left": "This production has no upcoming dates.",
         "list-name": "Name of the list",
         "list-example": "e.g. School raffle",
         "kind": "Kind",

@@ -1,4 +1,5 @@
 /* The form that creates a list of gift cards or other codes with the same terms. */
+import { Problem } from "../../../shared/api.js";
 import { h } from "../../../shared/dom.js";
 import { field, menu } from "../../../shared/form.js";
 import { focusFault } from "../../counter/fields.js";
@@ -73,6 +74,8 @@ export async function codesForm(onAdded) {
 
     async function create() {
         const dates = production.value ? (await runCommand("usher:production", { id: production.value })).upcoming : undefined;
+        // The codes would be valid for all events.
+        if (dates?.length === 0) throw new Problem({ code: "CONFLICT", detail: t("no-dates-left") });
         const added = await runCommand("usher:add-codes", { list: list.value.trim(), ...value.read(), event: dates,
             to: until.value ? localStart(`${until.value}T23:59:59`).start : undefined,
             // With a heading, the reader need not ask whether the first code is one. It leaves out a repeated heading.
