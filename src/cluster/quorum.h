@@ -34,7 +34,8 @@ void quorum_ask(struct cluster *c, const struct quorum_question *q, struct quoru
  * addresses are the same. The answer is that of the first step that cannot commit, or of the last.
  *
  * Returns whether the change may be made. If the disks have already stopped clients' writes, they
- * are no reason against it, because Raft can use their reserve and the change may be the repair. */
+ * are no reason against it, because Raft can use their reserve and the change may be the repair.
+ * A member must still have stored q->stored_index. */
 bool quorum_permits(struct cluster *c, const struct quorum_question *q, struct quorum_answer *out);
 
 /* Returns why a reachable member does not count toward a majority, as a static text, or NULL. For

@@ -117,6 +117,12 @@ return {
         test = "test_quorum", case = "test_full_cluster_moves_to_larger_disks",
     },
     {
+        name = "stall-excuses-hung-disk", breaks = "a remaining voter has stored the change, whatever the other disks do",
+        file = "src/cluster/members/quorum.c",
+        from = "return fault != NULL ? fault : log_fault(", to = "return fault || ignores_disks ? fault : log_fault(",
+        test = "test_quorum", case = "test_second_stall_does_not_excuse_a_hung_disk",
+    },
+    {
         name = "old-report-vouches", breaks = "a learner is judged by a report from its time as a learner",
         file = "src/cluster/core/peers.c",
         from = "if (member_by_id(c, p->node_id) == NULL) {", to = "if (p->node_id == 0) {",

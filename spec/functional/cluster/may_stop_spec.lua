@@ -79,6 +79,7 @@ describe("`health` among three nodes", function()
     lazy_setup(function() start(3) end)
     lazy_teardown(function() shim.close(c) end)
     before_each(heal)
+    after_each(function() c:faults(2) end) -- A node cannot stop while a write hangs.
 
     it("names a broken link between the other two, as `doctor` does", function()
         cut "23 32"
@@ -102,19 +103,22 @@ describe("`health` among three nodes", function()
     end
 
     it("finds a disk that hangs while the cluster is idle", function()
-        c:faults(2, "delay 8000 log-\n")
+        c:faults(2, "write HANG log-\n")
         local h = c:must(3, "health")
         assert.same({ 0, { c.nodes[2].address } }, { h.failures_left, h.may_stop })
         assert.matches(c.nodes[2].address, h.why, 1, true)
     end)
 
     it("agrees with `remove-node`, its dry run and `drain`", function()
-        c:faults(2, "delay 8000 log-\n")
+        c:faults(2, "write HANG log-\n")
         local after = c:must(3, "remove-node", c.nodes[3].address, "--dry-run")[2]
         assert.is_false(after.serves)
         assert.matches(c.nodes[2].address, after.why, 1, true)
-        assert.matches("^CONFLICT the cluster would stop",
-            (select(2, c:json(3, "remove-node", c.nodes[3].address))))
+        process.wait_for("the refusal", 60, function() -- If another disk stalls too, the change waits and times out.
+            local removal, why = c:json(3, "remove-node", c.nodes[3].address, "--timeout", "1")
+            assert.is_nil(removal)
+            return why:find "^CONFLICT the cluster would stop", why
+        end)
         assert.is_true(c:must(3, "remove-node", c.nodes[2].address, "--dry-run")[2].serves)
         assert.matches("Warning: the others cannot sell", c:must(3, "drain").message)
         c:must(3, "drain", "off")

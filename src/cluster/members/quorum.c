@@ -47,27 +47,36 @@ static const char *node_fault(const struct cluster_member *m)
     return m->deaf ? "it does not receive this node's messages" : NULL;
 }
 
-static const char *disk_fault(const struct cluster_member *m, uint64_t stored_index)
+static const char *disk_fault(const struct cluster_member *m)
 {
     if ((m->vitals.disk & DISK_FULL) != 0) {
         return "its disk is full";
     }
-    if ((m->vitals.disk & DISK_HANGS) != 0) {
-        return "its disk is not responding";
-    }
+    return (m->vitals.disk & DISK_HANGS) != 0 ? "its disk is not responding" : NULL;
+}
+
+static const char *log_fault(const struct cluster_member *m, uint64_t stored_index)
+{
     /* Versions before 0.7.0 do not report what they have stored. */
     const bool is_untold = m->vitals_ms != UINT64_MAX && m->vitals.members_hash == 0;
     const bool has_stored = m->match >= stored_index || m->vitals.stored >= stored_index;
     return is_untold || has_stored ? NULL : "it has not stored the latest entries";
 }
 
+/* With `ignores_disks`, a full or slow disk counts once it has stored the entry. */
+static const char *member_fault(const struct cluster_member *m, uint64_t stored_index,
+                                bool ignores_disks)
+{
+    const char *fault = node_fault(m);
+    if (fault == NULL && !ignores_disks) {
+        fault = disk_fault(m);
+    }
+    return fault != NULL ? fault : log_fault(m, stored_index);
+}
+
 const char *quorum_member_fault(const struct cluster_member *m, uint64_t stored_index)
 {
-    if (!m->reachable) {
-        return NULL;
-    }
-    const char *fault = node_fault(m);
-    return fault != NULL ? fault : disk_fault(m, stored_index);
+    return m->reachable ? member_fault(m, stored_index, /*ignores_disks=*/false) : NULL;
 }
 
 /* Returns whether the node at `address` is known to run the full program. */
@@ -93,7 +102,7 @@ static const char *voter_fault(const struct cluster *c, const struct quorum_ques
     if (!m->voter && m->vitals_ms == UINT64_MAX) {
         return "it has not reported its status yet";
     }
-    return ignores_disks ? node_fault(m) : quorum_member_fault(m, q->stored_index);
+    return member_fault(m, q->stored_index, ignores_disks);
 }
 
 /* ---- A membership ---------------------------------------------------------------------------- */

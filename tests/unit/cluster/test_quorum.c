@@ -246,12 +246,31 @@ static void test_former_members_report_is_forgotten(void **state)
     end_world(w);
 }
 
+/* For a moment, the disks have stopped all writes, which would allow a change as a repair. */
+static void test_second_stall_does_not_excuse_a_hung_disk(void **state)
+{
+    (void)state;
+    struct world *w = start_members(718, 3, 3);
+    struct node *leader = world_leader(w), *hung = follower(w), *sound = third_of(w, leader, hung);
+    struct error e = { 0 };
+    hang_disk(w, hung);
+    sim_set_disk_latency(w->sim, sound->address, 8000000);
+    assert_int_equal(node_propose(leader, &e), 0);
+    sim_run(w->sim, 3000);
+    sim_set_disk_latency(w->sim, sound->address, 0);
+    assert_fails(change_attempt_new(leader, CHANGE_REMOVE, sound->address, ""), ERR_LIMIT,
+                 hung->address);
+    propose_at(w, leader);
+    end_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sound_voter_stays_beside_a_faulty_one),
         cmocka_unit_test(test_only_link_stays),
         cmocka_unit_test(test_removal_waits_for_a_disk_that_hung_unnoticed),
+        cmocka_unit_test(test_second_stall_does_not_excuse_a_hung_disk),
         cmocka_unit_test(test_full_learner_is_not_promoted_beside_the_only_voter),
         cmocka_unit_test(test_former_members_report_is_forgotten),
         cmocka_unit_test(test_failures_name_the_node_at_fault),
