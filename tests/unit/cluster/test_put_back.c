@@ -112,6 +112,7 @@ static void test_first_node_waits_without_leader(void **state)
     assert_true(sim_run_until(w->sim, 3000, has_answer, first));
     node_crash(&w->nodes[1], SIM_KILL);
     assert_false(sim_run_until(w->sim, 10000, leads_alone, first));
+    assert_false(first->fatal); /* Its election would have quarantined it at once. */
     node_start(&w->nodes[1]);
     node_start(&w->nodes[2]);
     world_propose(w, 2);
@@ -353,6 +354,7 @@ static struct node *restart_with_contact(struct world *w)
     node_crash(first, SIM_KILL);
     list_all(first);
     sim_heal(w->sim);
+    sim_run(w->sim, 6000); /* The others' pending handshakes end, so their answers come in time. */
     node_start(first);
     return first;
 }
@@ -370,7 +372,10 @@ static void test_image_that_has_led_alone_stays_out(void **state)
         const uint64_t sale = node_status(first).last;
         const uint64_t sold_ms = write_time_ms(first->c, sale);
         if (flags & RESTART_UNHEARD) {
+            const uint64_t term = node_status(first).term;
             restart_with_contact(w);
+            assert_false(sim_run_until(w->sim, 5000, leads, first));
+            assert_true(log_cache_term(&first->c->log, sale) == term);
         }
         sim_heal(w->sim);
         if (!sim_run_until(w->sim, 20000, is_out, first)) {
