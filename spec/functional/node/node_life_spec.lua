@@ -53,14 +53,17 @@ describe("a node", function()
         local c = with_script('every("20ms", function() error "no luck" end)', { n = 2 })
         local function doctor()
             local rows = {}
-            for _, row in ipairs(c:must(1, "doctor")) do rows[row.check] = row end
+            -- The node's own row comes before those about the other node.
+            for _, row in ipairs(c:must(1, "doctor")) do rows[row.check] = rows[row.check] or row end
             return rows
         end
         c:start(1)
         c:start(2)
         c:ready()
-        process.wait_for("the timer has failed", 30, function() return doctor().scripts.status == "warn" end)
-        assert.truthy(doctor().scripts.text:find("no luck", 1, true))
+        process.wait_for("the timer has failed", 30, function()
+            local row = doctor().scripts
+            return row.status == "warn" and row.text:find("no luck", 1, true), row.text
+        end)
         process.wait_for("warnings alone give status 0", 30, function()
             c:call(1, "health") -- A slow disk write counts as an error until later writes lower the average.
             return c:run "doctor" == 0
