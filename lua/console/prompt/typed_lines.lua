@@ -14,6 +14,18 @@ function M.forgotten(line)
     end
 end
 
+--- Returns the first word of a command line that ends with a semicolon which is neither quoted nor escaped.
+---@param line string
+---@return string?
+function M.with_semicolon(line)
+    for _, from in ipairs((select(3, command_line.split(line)))) do
+        local word, after, closed = command_line.word_at(line, from)
+        local source = line:sub(from, after - 1)
+        if closed and source:find ";$" and not source:find "\\;$" then return word end
+    end
+    return nil
+end
+
 -- The argument types that are IDs. An argument `@x` normally stands for the contents of the file x. But an ID may start
 -- with @, so for these types the console sends the text `@x` itself if there is no such file.
 local IDS = { customer = true, event = true, order = true, seat = true, node = true, chart = true, category = true }

@@ -12,6 +12,7 @@ local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
 local own_lines = require "console.prompt.own_lines"
 local program = require "console.program"
+local typed_lines = require "console.prompt.typed_lines"
 local version = require "node.scripts.version"
 
 local CANCELED = "canceled; nothing was done"
@@ -37,11 +38,20 @@ local function complete_arguments(editor, line)
     return line
 end
 
+--- Users of SQL end a line with a semicolon, which would become part of a customer's ID or another value.
+local function refuse_semicolon(line)
+    local word = line_help.command_of(line) and typed_lines.with_semicolon(line)
+    if not word then return end
+    program.fail("BADARG", ("`%s` ends with a semicolon, which a command does not need"):format(word),
+        "remove it, or put the word in quotes if the semicolon belongs to it")
+end
+
 --- Tells whether a statement has succeeded. The answers to its questions are added to its text, for the history.
 local function run_statement(session, editor, statement)
     editor:follow(session.connection)
     if statement.code or statement.problem then return session:run(statement) end
     local line = line_help.without_semicolon(statement.text)
+    refuse_semicolon(line)
     local completed, canceled = complete_arguments(editor, line)
     statement.text = line_help.amended(completed, {}) -- A line from the history asks again.
     if not canceled then return session:run { text = completed } end

@@ -83,6 +83,19 @@ describe("after a mistake, the console", function()
         end
     end)
 
+    it("refuses a typed word that ends with a semicolon, unless it is quoted", function()
+        local first = c:must(1, "book", "e" .. count, "ann", "A1").order
+        local second = c:must(1, "book", "e" .. count, "bo", "A2").order
+        open()
+        t:line(("give %s pim; "):format(first))
+        t:wait "`pim;` ends with a semicolon"
+        idle()
+        t:line(("give %s 'kim;'"):format(second))
+        process.wait_for("the quoted name", 20, function() return booked() == "ann kim;" end)
+        assert.equal(0, (pipe(("give %s pim;\n"):format(first))))
+        assert.equal("pim; kim;", booked())
+    end)
+
     it("refuses in a pipe what a terminal would ask about, from version 0.8 on", function()
         c:must(1, "book", "e" .. count, "ann", "A1")
         for _, line in ipairs { "cancel-event EVENT", "remove-event EVENT --cancel-orders", "book EVENT $who A2" } do
