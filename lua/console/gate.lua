@@ -36,18 +36,20 @@ end
 ---@return file*
 function M.screen() return M.has_person() and not native.is_terminal(io.stderr) and io.stdout or io.stderr end
 
---- Prints a line on the `screen`.
----@param line string
-function M.tell(line)
+local function write(text)
     io.stdout:flush()
-    M.screen():write(safe_text.lines(line), "\n"):flush()
+    M.screen():write(safe_text.lines(text))
+    M.screen():flush()
 end
 
+--- Prints a line on the `screen`.
+---@param line string
+function M.tell(line) write(line .. "\n") end
+
 local function read_answer(prompt)
-    prompt = safe_text.lines(prompt)
-    if M.editor then return M.editor:ask_anew(prompt) end
+    if M.editor then return M.editor:ask_anew(safe_text.lines(prompt)) end
     local terminal <close> = own_terminal()
-    M.screen():write(prompt):flush()
+    write(prompt)
     local answer = (terminal or io.stdin):read "l"
     return not native.was_interrupted() and answer or nil
 end
@@ -114,6 +116,16 @@ local function talk(way)
         show = function(response) on_screen(printer, printer.print, printer, json.encode(response)) end }
 end
 
+--- Returns the first argument, or else the first option with a text, as in `forget --email ADDRESS`.
+---@param line MatchedLine
+local function subject_of(line)
+    if line.given[1] then return line.given[1] end
+    for _, item in ipairs(line.items) do
+        if item.argument and item.argument.type == "string" then return item.text end
+    end
+    return "(unspecified)"
+end
+
 --- Returns the question that a declaration has about a line, or nil.
 ---@param line MatchedLine
 local function question_of(confirm, line)
@@ -122,7 +134,7 @@ local function question_of(confirm, line)
     if confirm.option and not line.options["--" .. confirm.option] then return nil end
     if confirm.arguments and #line.given ~= confirm.arguments then return nil end
     if confirm.unless and line.given[1] == confirm.unless then return nil end
-    return ("This will %s. Continue?"):format((confirm[1]:gsub("WHAT", { WHAT = line.given[1] or "(unspecified)" })))
+    return ("This will %s. Continue?"):format((confirm[1]:gsub("WHAT", { WHAT = subject_of(line) })))
 end
 
 --- Asks what is declared for a command, unless it has --yes. Returns the options that the answers add, or raises a
@@ -134,7 +146,8 @@ end
 function M.pass(way, definition, words)
     local facts, line = declared.command(definition.name), request_words.read(definition, words)
     if line.options["--yes"] then return {} end
-    local can_talk = not way.connection.verbs and (way.printer.format == "table" or not way.refuses)
+    -- Programs rely on `-w json` to skip a dialogue, and a scratch copy cannot run its commands.
+    local can_talk = way.printer.format == "table" and not way.connection.verbs
     local options = facts.dialogue and can_talk and facts.dialogue(words, talk(way)) or {}
     local question = question_of(facts.confirm, line)
     if not question then return options end

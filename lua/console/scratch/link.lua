@@ -114,8 +114,9 @@ end
 ---@param helpers string[]
 function Link:add_helpers(helpers)
     local _ <close> = self:need_copy():begin "the start-up files"
+    local script = assert(self.script)
     for _, code in ipairs(helpers) do
-        local _, problem = program.try(self.script.run, self.script, code, { on_frame = function() end }, {})
+        local _, problem = program.try(script.run, script, code, { on_frame = function() end }, {})
         if problem then program.note("warning: the copy lacks a start-up statement: " .. tostring(problem.message)) end
     end
 end

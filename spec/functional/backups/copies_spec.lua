@@ -262,6 +262,10 @@ describe("data without a store that starts in another place", function()
         t:line "yes"
         t:line "copied"
         expect "COPY node0%(leader%)"
+        t:line "forget ann"
+        expect "Cluster: default at %S+ %(a staging copy%)\nThis will erase"
+        t:line "n"
+        expect "nothing was done"
         assert.matches("is live now", (select(2, c:run "promote")))
         expect "\nnode0%(leader%)"
     end)

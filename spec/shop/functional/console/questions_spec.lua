@@ -19,6 +19,9 @@ local ARGUMENTS = {
     set = "sign",
 }
 
+--- Behind a pipe, the console wraps a question for 80 columns.
+local WRAPPED_ROW = "%f[^\n](" .. ("[^\n]"):rep(78) .. "[^\n]?)\n([^\n])"
+
 local SWEEP = 'usher "0.8"\nfor order in usher.each "orders" do assert(usher.cancel(order.id)) end\n'
 
 local function asking_commands()
@@ -72,7 +75,8 @@ describe("a question", function()
         { "with a pipe", in_shell "usher %s | tee out.txt" },
         { "with redirected output", in_shell "usher %s > out.txt" },
         { "with redirected errors", in_shell "usher %s 2> errors.txt; cat errors.txt" },
-        { "with JSON", in_shell "usher -w json %s" },
+        -- Released programs import with `-w json`, which skips a dialogue (docs/reference/imports.md).
+        { "with JSON", in_shell "usher -w json %s", skips_dialogue = true },
         { "with a prefix", in_shell "usher usher:%s", is_for_commands = true },
         { "at the prompt", at_prompt "%s" },
         { "at the prompt with a file", at_prompt "> out.txt %s" },
@@ -100,11 +104,13 @@ describe("a question", function()
     local function declines(type_it, line)
         local before = state()
         type_it(line)
-        local screen = t:wait(function(text)
-            return text:find "%[y/N%]\n$" or text:find "Cluster: .*:\n$" or text:find "%[ended %d+%]"
+        local screen = ""
+        t:wait(function(text)
+            screen = text:gsub(WRAPPED_ROW, "%1%2")
+            return screen:find "%[y/N%]\n$" or screen:find "Cluster: .*:\n$" or screen:find "%[ended %d+%]"
         end)
         assert(not screen:find "%[ended %d+%]", "nothing was asked:\n" .. screen)
-        assert.matches("Cluster: default at localhost:%d+\n[^\n]+\n$", screen)
+        assert.matches("Cluster: default at localhost:%d+\n%u", screen)
         t:press "Enter"
         t:wait "nothing was"
         assert.same(before, state())
@@ -113,7 +119,8 @@ describe("a question", function()
     for number, name in ipairs(asking_commands()) do
         for position, way in ipairs(WAYS) do
             local is_chosen = name == "remove-event" or (number - position) % (#WAYS // 2) == 0
-            if is_chosen or os.getenv "USHER_ALL_WAYS" then
+            local is_exempt = way.skips_dialogue and not declared.command(name).confirm
+            if (is_chosen or os.getenv "USHER_ALL_WAYS") and not is_exempt then
                 it(("of %s comes %s"):format(name, way[1]), function()
                     local arguments = assert(ARGUMENTS[name], "add its arguments to this spec")
                     local nodes = { FOLLOWER = c.nodes[c:follower()].address, SPARE = spare }
@@ -138,9 +145,9 @@ describe("a question", function()
         declines(prompt, "set sign -w json")
     end)
 
-    it("names the value of a variable", function()
-        prompt 'show_id = "gala"\ncancel-event $show_id'
-        t:wait "This will call off event gala and"
+    it("names its subject, also from a variable or an option", function()
+        prompt 'address = "ann@example.org"\nforget --email $address'
+        t:wait "personal data of customer ann@example.org from"
     end)
 
     it("stays out of the file that gets the response", function()

@@ -214,7 +214,7 @@ describe("the review of an import", function()
             assert.is_false(has_code "T1")
             shown = answer(cards("Code,Balance,Memo,Desk,Shop\nT1,62.50,x y,x w,x z\n", "--source=till"),
                 "do not matter", "4", "Is that right", "y", "counts them", "1", "Their sum", "62,50"):wait "[ended 0]"
-            assert.matches("not used:\n  4  Desk, in 1 of 1 rows:\n +x w %(line 2, T1%)\nWhich", shown)
+            assert.matches("not used:\n  4  Desk, in 1 of 1 rows:\n +x w %(line 2, T1%)\nCluster: [^\n]*\nWhich", shown)
             answer(cards("Code,Balance,Memo,Desk,Shop\nT2,1.00,x y,x w,x z\n", "--source=till"),
                 "Is that right", "y", "counts them", "none", "Their sum", "none"):wait "[ended 0]"
             assert.same({ true, true }, { has_code "T1", has_code "T2" })
