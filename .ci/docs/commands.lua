@@ -66,6 +66,9 @@ local CONVENTIONS = [[
 | `--dry-run` | Writes and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
 | `--linearizable` | Reads | Checks with the leader that the data is current. |
 | `--columns NAME,...` | The shell and the console | [Chooses the columns](../program/console.md#choose-columns) of the output. `all` shows every field. |
+| `--sort [-]COLUMN` | The shell and the console | [Sorts a list](../program/console.md#sort-and-filter). With `-`, the highest value comes first. |
+| `--filter CONDITION` | The shell and the console | [Selects the rows](../program/console.md#sort-and-filter) of a list, as in `--filter 'balance>0'`. May be repeated. |
+| `--day DAY` | The shell and the console | [Selects one day](../program/console.md#sort-and-filter) in a list whose command has no such option. |
 | `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
 | `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
 

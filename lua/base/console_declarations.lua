@@ -4,6 +4,9 @@ local feature_files = require "base.feature_files"
 ---@class ConsoleCommand
 ---@field times? string The response's fields that hold a time although their names do not show it, separated by spaces.
 ---@field columns? string The main columns of its list at a terminal, separated by spaces. A narrow one omits the last.
+---@field deciding? string Those of them that no window omits.
+---@field columns_with? table<string, string> The main columns with an option such as "--owed".
+---@field day? string The column by which the client's --day selects. The default is the rows' first time.
 ---@field rows? string The field that has its list, if the response is an object.
 ---@field legend? fun(rows: table[]): string? Explains a sign in these rows. It follows the list at a terminal.
 ---@field terminal_flag? string The client adds this flag for a table at a terminal, if the node's command has it.

@@ -96,13 +96,19 @@ function M.without(words, options)
     return kept, line
 end
 
---- The client handles this option, and never sends it.
+--- The client handles these options, and never sends them.
 M.COLUMNS = { name = "columns", type = "string", option = true, value = "NAME,...",
     help = "show these fields or attributes, or `all`" }
+M.SORT = { name = "sort", type = "string", option = true, value = "[-]COLUMN",
+    help = "sort by this column; with -, the highest comes first" }
+M.FILTER = { name = "filter", type = "string", option = true, many = true, value = "CONDITION",
+    help = "show only the rows that meet a condition, such as balance>0" }
+M.DAY = { name = "day", type = "string", option = true, value = "DAY", help = "show only the rows of this day" }
 
 local SHARED_OPTIONS = { ["--dry-run"] = M.FLAG, ["--local"] = M.FLAG, ["--linearizable"] = M.FLAG, ["--yes"] = M.FLAG,
     ["--help"] = M.FLAG, ["--request"] = { name = "request", type = "id", option = true, value = "ID" },
-    ["--min-index"] = { name = "min-index", type = "int", option = true, value = "N" }, ["--columns"] = M.COLUMNS }
+    ["--min-index"] = { name = "min-index", type = "int", option = true, value = "N" }, ["--columns"] = M.COLUMNS,
+    ["--sort"] = M.SORT, ["--filter"] = M.FILTER, ["--day"] = M.DAY }
 
 --- Returns a command's options by their names with dashes, and its positional arguments.
 ---@param definition table The command, as `commands` lists it.

@@ -5,7 +5,8 @@ local gate = require "console.gate"
 local host = require "base.host"
 local native = require "console.native"
 local option_values = require "console.option_values"
-local pages = require "node.api.pages"
+local output_options = require "console.output_options"
+local paging = require "console.lists.paging"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local remaining_steps = require "console.connection.remaining_steps"
@@ -19,54 +20,19 @@ local M = {}
 -- A node loads this module too, and has no use for line_help.
 local function line_help() return require "console.prompt.line_help" end
 
--- ---- Lists with several pages ----------------------------------------------------------------
-
-local AFTER, LIMIT = { ["--after"] = request_words.WITH_VALUE }, { ["--limit"] = request_words.WITH_VALUE }
-
-local function with_cursor(words, cursor)
-    return program.join({ words[1], "--after", cursor }, program.from(request_words.without(words, AFTER), 2))
-end
-
---- Returns the command for the next page. `marker` is the last element of a truncated list.
-local function next_page(words, marker)
-    local line, cursor = line_help().list_rest(marker)
-    return cursor and cursor ~= "" and with_cursor(words, cursor) or (line_help().words(line))
-end
-
---- Returns a response that is an object together with its further pages, if it has any.
-local function with_pages(connection, words, hooks, text)
-    local whole = host.json.decode(text)
-    if not pages.cursor(whole) then return text end
-    line_help().define(sure_definitions(connection))
-    local paging = pages.of(line_help().command_of(words[1]), whole, host.json.is_list)
-    if not paging then return text end
-    repeat
-        local cursor = pages.cursor(whole)
-        pages.join(paging, whole, host.json.decode(connection:stream(with_cursor(words, cursor), hooks)))
-    until (pages.cursor(whole) or cursor) == cursor
-    return host.json.encode(whole)
-end
-
---- Runs a command. If the response is a truncated list and the user gave no --limit, fetches the remaining pages too.
---- The pages are joined as text, which keeps the node's order of members.
-local function fetch_all(connection, words, hooks)
-    local page, parts = connection:stream(words, hooks), {}
-    if #request_words.without(words, LIMIT) < #words then return page end
-    if page:find "^{" then return with_pages(connection, words, hooks, remaining_steps(connection, words, page)) end
-    while true do
-        local last, at = native.last_element(page)
-        local marker = last and host.json.decode(last)
-        local cursor = pages.take_row_cursor(marker)
-        if not cursor and (type(marker) ~= "table" or marker.more ~= true or not marker.next) then break end
-        local following = connection:stream(cursor and with_cursor(words, cursor) or next_page(words, marker), hooks)
-        if not following:find "^%[" then break end
-        parts[#parts + 1] = page:sub(2, at - 1):match "^(.+),%s*$"
-        parts[#parts + 1] = cursor and host.json.encode(marker)
-        page = following
+--- Runs a command, and fetches its remaining steps or pages. Returns the response, and a note that follows it.
+local function fetch_all(connection, words, query, hooks)
+    local request = { words = words, first = connection:stream(words, hooks) }
+    function request.fetch(following) return connection:stream(following, hooks) end
+    function request.definition()
+        line_help().define(sure_definitions(connection))
+        return line_help().command_of(words[1])
     end
-    if not parts[1] then return page end
-    parts[#parts + 1] = page:match "^%[(.+)%]$"
-    return "[" .. table.concat(parts, ",") .. "]"
+    if query then return require "console.lists.selection"(query, request, connection) end
+    if request.first:find "^{" and not program.has_option(words, "--limit") then
+        request.first = remaining_steps(connection, words, request.first)
+    end
+    return paging.whole(request)
 end
 
 -- ---- Running the command ---------------------------------------------------------------------
@@ -88,14 +54,18 @@ local function past_gate(printer, connection, words)
 end
 
 --- Ctrl-C ends the process, except during a membership change. The user is then told what becomes of that change.
-local function run_on_node(printer, connection, words)
+--- A sorted or filtered list ends in good order too. Returns the response, and a note that follows it.
+local function run_on_node(printer, connection, words, query)
     local hooks, explanation = printer:hooks(), line_help().interrupted_words(words)
+    if query then explanation = "interrupted" end
     local caught <close> = explanation and native.catch_interrupts()
     hooks.close_on_interrupt = caught ~= nil
-    local json, problem = program.try(fetch_all, connection, words, hooks)
+    local json, note_or_problem = program.try(fetch_all, connection, words, query, hooks)
+    local problem = not json and note_or_problem or nil
     time_notes(printer, connection, words, problem)
     if problem and caught and native.was_interrupted() then program.fail("CANCELED", explanation --[[@as string]]) end
-    return json or error(problem)
+    if problem then error(problem) end
+    return json, note_or_problem
 end
 
 --- A node of an earlier release takes its own level for the highest, so `feature-level raise` would only end the hold
@@ -115,16 +85,17 @@ local function check_raise(connection, words)
     end
 end
 
---- Returns the words without --columns. A list is shortened only if running the command again can show the rest.
-local function choose_columns(printer, connection, words)
-    local definition = (printer.on_terminal or program.has_option(words, "--columns"))
+--- Returns the words without the client's options for the output, and the query among those. A list is shortened only
+--- if running the command again can show the rest.
+local function choose_output(printer, connection, words)
+    local definition = (printer.on_terminal or output_options.may_have(words))
         and require "console.connection.definition_of"(connection, words[1])
     if not definition then return words end
     local is_repeatable = not require("base.request_words").may_write(definition, words)
         or require("base.console_declarations").command(definition.name).columns
     printer.expand = is_repeatable and "--columns all" or nil
-    words, printer.chosen = require("console.output_options").from_words(definition, words)
-    return program.join({ words[1], printer:expect(definition, words) }, program.from(words, 2))
+    local rest, options = output_options.from_words(definition, words)
+    return program.join({ rest[1], printer:expect(definition, rest, options) }, program.from(rest, 2)), options.query
 end
 
 --- Converts the decimal amounts among the words that were typed, and not read from a file.
@@ -151,13 +122,14 @@ local function response_to(o, printer, typed)
     local connection <close> = cluster.connect_for(o, words)
     option_values.check(o, connection, typed[1])
     convert_amounts(connection, words, typed)
-    words = choose_columns(printer, connection, words)
-    words = past_gate(printer, connection, words)
+    local rest, query = choose_output(printer, connection, words)
+    words = past_gate(printer, connection, rest)
     check_raise(connection, words)
     local file = program.has_option(words, "--csv") and require "console.output.csv_parts"(printer, connection, words)
     if file then return file end
     if not backup.is_local(words) then
-        return run_on_node(printer, connection, words), amounts_note(connection, words)
+        local json, note = run_on_node(printer, connection, words, query)
+        return json, note or amounts_note(connection, words)
     end
     local _ <close> = native.catch_interrupts()
     local json, note = backup.run(connection, words, o)

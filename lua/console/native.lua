@@ -142,8 +142,6 @@
 ---@field hash64 fun(text: string): integer
 --- Quotes text for JSON. Invalid UTF-8 becomes U+FFFD.
 ---@field json_string fun(text: string): string
---- Returns the last element of a JSON list as text, and its position.
----@field last_element fun(json: string): string?, integer
 --- Returns the first and the last position of a member's value in a JSON object.
 ---@field json_member fun(json: string, name: string): integer?, integer
 --- Returns the text of each element of a JSON list, or nothing for another value.

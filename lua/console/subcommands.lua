@@ -132,7 +132,7 @@ function M.help(form)
         return usage.list(program.join({ M.COMMAND }, M.all()), "usher ")
             .. "\n`usher NAME --help` describes each. These options may stand anywhere:\n"
             .. usage.argument_table(forms.CLIENT_OPTIONS)
-            .. "\nA list also takes `--columns NAME,...`; see `usher help columns`.\n"
+            .. "\nA list also takes `--columns`, `--sort` and `--filter`; see `usher help filter`.\n"
             .. "For Tab in your shell, see `usher help completion`.\n"
     end
     local verbs = (form --[[@as Program]]).verbs

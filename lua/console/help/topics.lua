@@ -17,6 +17,13 @@ local RESULTS_MAX = 20
 ---@field item? Annotation
 ---@field superseded? string The successor that the tag `superseded` names.
 
+local LISTS = "Sort a list with `--sort COLUMN`, or with `--sort -COLUMN` for the highest first. Select its rows with "
+    .. "`--filter`, which takes one column, one of `=`, `!=`, `<`, `<=`, `>`, `>=` and `~` (contains), and one value. "
+    .. "Repeat it for further conditions. `--day today` selects a day, and `--limit` applies last. The unpaid orders "
+    .. "of an event are `orders --event gala --filter 'balance>0'`, and the ten fullest events are "
+    .. "`events --upcoming --sort -booked --limit 10`. Write an amount as it is shown, such as `5.00`, and a day as "
+    .. "`2026-05-01` or `tomorrow`. `help columns` explains the names."
+
 local GUIDES = {
     { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
         .. "There, `help` shows how to define a rule, act as a guest, undo a step, explore the policy and save it. "
@@ -26,6 +33,8 @@ local GUIDES = {
         .. "in the shell and the console, and with every output format. A name is a field, an event's attribute, or a "
         .. "path such as `contact.email`. `--columns all` shows every field in full, and in the console `expand` does "
         .. "that for the last list." },
+    { "sort", LISTS },
+    { "filter", LISTS },
     { "pager", "Output that is longer than the window goes to the pager in `$PAGER`, or else to `less` or `more`. "
         .. "There, Space shows the next page, `/TEXT` searches, and `q` quits. An empty `PAGER` turns paging off." },
     { "consolerc", "The start-up file `~/.config/usher/consolerc` has helpers and preferences for every console at a "

@@ -178,6 +178,7 @@ local function expand_counts(rows, columns, in_place)
 end
 
 M.is_list, M.sorted_keys, M.cell, M.columns_of, M.rest_of = is_list, sorted_keys, cell, columns_of, rest_of
+M.is_time = is_time
 M.with_event, M.expand_counts, M.beside_orders, M.COUNTS = with_event, expand_counts, beside_orders, COUNTS
 
 --- Returns whether the value is a response of the `prices` command.

@@ -55,6 +55,89 @@ function M.fields_of(expression)
     return fields_by_expression[expression]
 end
 
+--- Returns the alternatives of a type expression, with aliases resolved.
+local function alternatives_of(expression, found)
+    local flat = expression:gsub("%b()", function(group) return (group:gsub("|", "\0")) end)
+    for alternative in flat:gmatch "[^|]+" do
+        local alias = (indexed().by_name[alternative] or {}).is
+        if alias then alternatives_of(alias, found) else table.insert(found, (alternative:gsub("\0", "|"))) end
+    end
+    return found
+end
+
+local function is_rows(expression)
+    if not expression:find "%[%]$" then return false end
+    return expression:find "^table<" ~= nil or next(M.fields_of((expression:gsub("|More", "")))) ~= nil
+end
+
+--- Returns the field of an object that has its rows: the one that it pages, or else its only list of objects.
+local function rows_field(declaration)
+    if declaration.paging then return declaration.paging.rows end
+    local found
+    for name, expression in pairs(M.fields_of(declaration.name)) do
+        if is_rows(expression) then
+            if found then return nil end
+            found = name
+        end
+    end
+    return found
+end
+
+--- Returns the type of the rows in a response, or nil if it has none. The second result is the field that has them, if
+--- the response is an object.
+---@param response string A type expression.
+---@return string? rows, string? field
+function M.rows_of(response)
+    local alternatives, lists = alternatives_of(response, {}), {}
+    for _, alternative in ipairs(alternatives) do
+        if is_rows(alternative) then table.insert(lists, (alternative:gsub("|More", ""))) end
+    end
+    if lists[1] then return table.concat(lists, "|") end
+    local declaration = not alternatives[2] and indexed().by_name[alternatives[1]]
+    local field = declaration and rows_field(declaration)
+    if not field then return nil end
+    local rows = M.fields_of(declaration.name)[field]
+    if is_rows(rows) then return rows, field end
+end
+
+--- Returns the type of a column such as `price`, `free` or `contact.email`, or nil if the rows' type does not have it.
+---@param rows string A type expression.
+---@param column string
+---@return string?
+function M.column_type(rows, column)
+    local expression = rows ---@type string?
+    for name in column:gmatch "[^.%[%]]+" do
+        if expression and not tonumber(name) then expression = M.fields_of(expression)[name] end
+    end
+    return expression or M.fields_of(M.fields_of(rows).counts or "")[column]
+end
+
+--- Returns all values that a type allows, or nil unless it lists them.
+---@param expression string
+---@return string[]?
+function M.choices_of(expression)
+    local choices = alternatives_of(expression, {})
+    for i, alternative in ipairs(choices) do
+        choices[i] = alternative:match "^'(.*)'$"
+        if not choices[i] then return nil end
+    end
+    return choices[1] and choices
+end
+
+--- Returns the name of the first field with a time that the rows' type declares.
+---@param rows string A type expression.
+---@return string?
+function M.first_time(rows)
+    for name in rows:gmatch "%u%w*" do
+        local declaration = indexed().by_name[name] or {}
+        local inherited = M.first_time(declaration.extends or declaration.is or "")
+        if inherited then return inherited end
+        for _, field in ipairs(declaration.fields or {}) do
+            if field[2]:find "^time%f[%W]" then return field[1]:match "^[^?]*" end
+        end
+    end
+end
+
 local stored_tables = setmetatable({}, { __mode = "k" })
 
 --- Remembers the tables in a response that hold users' data, for `is_stored`.

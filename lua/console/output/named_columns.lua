@@ -19,6 +19,10 @@ local function value_of(row, name)
     return value_of(value, rest)
 end
 
+--- Returns the value of a field, a count, an attribute or a path.
+---@type fun(row: table, name: string): any
+M.value_of = value_of
+
 --- Returns copies of the rows that have each name, such as `title` or `contact.email`, as a field.
 ---@param rows table[]
 ---@param names string[]
@@ -84,13 +88,24 @@ function M.declaration(context)
 end
 
 --- Returns the command's main columns, unless the rows lack the first one, as those of a replaced command may.
----@param context { command?: string }
+---@param context { command?: string, main_columns?: string }
 ---@param rows table[]
 ---@return string[]?
 function M.main(context, rows)
     local names = {}
-    for name in (M.declaration(context).columns or ""):gmatch "%S+" do names[#names + 1] = name end
+    local main = context.main_columns or M.declaration(context).columns or ""
+    for name in main:gmatch "%S+" do names[#names + 1] = name end
     return names[1] and rows[1] and rows[1][names[1]] ~= nil and names or nil
+end
+
+--- Returns the columns that a narrow window keeps, as a set: those that the command declares, and those by which the
+--- user has sorted or filtered.
+---@param context { command?: string, queried?: string[] }
+---@return table<string, true>
+function M.deciding(context)
+    local names = require("base.collections").set_of(M.declaration(context).deciding or "")
+    for _, name in ipairs(context.queried or {}) do names[name] = true end
+    return names
 end
 
 local function is_rows(value)

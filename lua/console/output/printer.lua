@@ -11,6 +11,8 @@ local M = {}
 -- A seat map, a change to that map, and a row of a growing list.
 local LIVE_FRAMES = { live = true, change = true, row = true }
 
+local LONG_BYTES, INSTRUCTIONS_PER_UPDATE = 4 * 1024 * 1024, 1000000
+
 ---@class Printer
 ---@field format string
 ---@field out file*
@@ -22,7 +24,9 @@ local LIVE_FRAMES = { live = true, change = true, row = true }
 ---@field line? string That command with its arguments.
 ---@field login? string The user who runs it from the shell.
 ---@field columns string The column names that the node last sent, as JSON.
----@field chosen? string[] As in RenderContext, like the next two.
+---@field chosen? string[] As in RenderContext, like the next four.
+---@field queried? string[]
+---@field main_columns? string
 ---@field response? string
 ---@field expand? string
 ---@field last_list? { json: string, command: string, response?: string } The latest list that may have been shortened.
@@ -49,20 +53,30 @@ function Printer:set_output(out)
     self.color = self.on_terminal and program.wants_color()
 end
 
+--- Undoes `expect`.
+function Printer:forget_command() self.chosen, self.response, self.queried, self.main_columns = nil, nil, nil, nil end
+
 --- Starts the output of a new statement, so that live updates do not redraw earlier output.
 function Printer:begin()
-    self.columns, self.chosen, self.expand, self.response = "", nil, nil, nil
+    self.columns, self.expand = "", nil
+    self:forget_command()
     require("console.output.live_output").reset()
 end
 
 --- Learns the command whose response is next, and returns the flag to add to it for a terminal, if there is one.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[]
+---@param options OutputOptions
 ---@return string?
-function Printer:expect(definition, words)
-    self.response = definition.response
+function Printer:expect(definition, words, options)
+    self.response, self.chosen = definition.response, options.columns
+    self.queried = options.query and options.query.columns
     if not (self.on_terminal and self.format == "table") then return nil end
-    local flag = require("base.console_declarations").command(definition.name).terminal_flag
+    local facts = require("base.console_declarations").command(definition.name)
+    for option, columns in pairs(facts.columns_with or {}) do
+        if program.has_option(words, option) then self.main_columns = columns end
+    end
+    local flag = facts.terminal_flag
     if not flag or program.has_option(words, flag) then return nil end
     return require("base.request_words").arguments_of(definition)[flag] and flag or nil
 end
@@ -94,7 +108,7 @@ local function formatted(printer, kind, text, columns)
     local width, height = native.terminal_size(printer.out)
     local context = { format = printer.format, width = width, height = height, colour = printer.color,
         piped = not printer.on_terminal, command = printer.command, chosen = printer.chosen, expand = printer.expand,
-        response = printer.response }
+        response = printer.response, queried = printer.queried, main_columns = printer.main_columns }
     local value = decoded(text)
     if printer.expand and require("console.output.named_columns").rows_of(context, value) then
         printer.last_list = { json = text, command = printer.command, response = printer.response }
@@ -113,8 +127,19 @@ local function write(printer, text, ending, may_page)
     native.flush(printer.out)
 end
 
+--- Like `formatted`, with a progress line. It raises CANCELED after Ctrl-C.
+local function formatted_patiently(...)
+    local progress <close> = require("console.output.progress_line").start "formatting the rows"
+    local thread = coroutine.create(formatted)
+    debug.sethook(thread, function() progress:update() end, "", INSTRUCTIONS_PER_UPDATE)
+    local ok, text, note = coroutine.resume(thread, ...)
+    if not ok then error(text, 0) end
+    return text, note
+end
+
 local function print_formatted(printer, kind, json, columns)
-    local ok, text, note = pcall(formatted, printer, kind, json, columns)
+    local ok, text, note = pcall(#json > LONG_BYTES and formatted_patiently or formatted, printer, kind, json, columns)
+    if not ok and type(text) == "table" and text.code == "CANCELED" then error(text, 0) end
     local ending = kind and "" or "\n"
     if not ok or not text then
         text, note, ending = printer.on_terminal and safe_text.json(json) or json, nil, "\n"

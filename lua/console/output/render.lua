@@ -2,6 +2,7 @@
 local amounts = require "console.output.amounts"
 local answer_rows = require "console.output.answer_rows"
 local cancellation_text = require "console.output.cancellation_text"
+local collections = require "base.collections"
 local csv = require "console.output.csv"
 local declared = require "base.console_declarations"
 local declared_types = require "console.output.declared_types"
@@ -154,12 +155,14 @@ end
 --- Formats rows with one line each. A last line says how to see what is missing.
 local function short_grid(context, rows, columns, has_others)
     columns = nonempty_columns(context, rows, columns)
-    local text, count, is_shortened = short_table(context, rows, columns)
-    if not (has_others or is_shortened or count < #columns) then return text end
-    local footer = ("(%d %s; `%s` shows all fields)"):format(#rows, rows[2] and "rows" or "row", context.expand)
+    local text, left_out, is_shortened = short_table(context, rows, columns)
+    if not (has_others or is_shortened or left_out[1]) then return text end
+    local footer = ("(%d %s%s; `%s` shows all fields)"):format(#rows, rows[2] and "rows" or "row",
+        left_out[1] and ", without " .. table.concat(left_out, ", ") or "", context.expand)
     local paths = table.concat(named_columns.paths(rows, columns), ", ")
     local longer = ("%s; in Lua: %s)"):format(footer:sub(1, -2), paths)
     if paths ~= "" and context.expand == "expand" and #longer <= context.width then footer = longer end
+    footer = table.concat(width.wrap(footer, context.width), "\n")
     return text .. "\n" .. (context.colour and ("\27[2m%s\27[0m"):format(footer) or footer)
 end
 
@@ -343,6 +346,15 @@ local function job_columns(context, rows)
         or { "queue", "state", "waiting", "failing", "dead", "due_at", "error" }
 end
 
+--- Adds the columns by which the user has sorted or filtered.
+local function with_queried(rows, columns, queried)
+    local names = collections.join(columns)
+    for _, name in ipairs(queried) do
+        if not collections.contains(names, name) then table.insert(names, name) end
+    end
+    return named_columns.resolved(rows, queried), names
+end
+
 --- Formats a list of objects. A truncated list is followed by the command that continues it.
 local function list_table(context, rows, columns)
     local next_command, legend
@@ -363,6 +375,10 @@ local function list_table(context, rows, columns)
     end
     if not context.piped then -- Make the table narrower for a terminal.
         rows, columns, legend = with_areas(rows, without_prices(rows, columns))
+    end
+    if is_short and context.queried then
+        rows, columns = with_queried(rows, columns, context.queried)
+        for _, name in ipairs(context.queried) do others[name] = nil end
     end
     local text = is_short and short_grid(context, rows, columns, next(others)) or grid(context, rows, columns)
     local own_legend = not context.piped and named_columns.declaration(context).legend
@@ -464,8 +480,8 @@ local function chosen_text(context, rows, names, is_one)
     if not rows[1] then return "(none)" end
     if is_one then return blocks(context, rows, names) end
     if context.piped then return grid(context, rows, names) end
-    local count = select(2, short_table(context, rows, names))
-    return (context.expand and count == #names and short_grid or grid)(context, (with_areas(rows, names)), names)
+    local fits = not select(2, short_table(context, rows, names))[1]
+    return (context.expand and fits and short_grid or grid)(context, (with_areas(rows, names)), names)
 end
 
 local function all_fields_text(context, response, rows)
@@ -504,6 +520,8 @@ end
 ---@field command? string
 ---@field response? string The type that the command declares for its response.
 ---@field chosen? string[] The names after --columns.
+---@field queried? string[] The columns that --sort and --filter name.
+---@field main_columns? string They replace those that the command declares.
 ---@field expand? string What the user can type to see everything. Only then is a list shortened.
 
 local function in_format(text, value, columns, context)

@@ -1,6 +1,8 @@
 --- Fits a list into a terminal with one line for each row. It shortens the widest texts, and then leaves out the last
---- columns. The first column, numbers, times and ordinary IDs stay whole, because people copy them.
+--- columns that are not deciding. The first column, numbers, times and ordinary IDs stay whole, because people copy
+--- them.
 local answer_rows = require "console.output.answer_rows"
+local named_columns = require "console.output.named_columns"
 local width = require "console.output.text_width"
 
 local GAP = 2
@@ -42,15 +44,21 @@ local function total_under(columns, limit)
     return total
 end
 
---- Returns the table, how many of the columns it has, and whether a cell was shortened.
----@param context { width: integer }
+--- Returns the table, the columns that it lacks, and whether a cell was shortened.
+---@param context RenderContext
 ---@param rows table[]
 ---@param names string[]
----@return string, integer, boolean
+---@return string, string[], boolean
 return function(context, rows, names)
     local columns, limit, lines, is_shortened = {}, context.width, {}, false
     for j, name in ipairs(names) do columns[j] = column_of(context, rows, name, j == 1) end
-    while columns[2] and total_under(columns, 0) > context.width do table.remove(columns) end
+    local is_deciding, left_out = named_columns.deciding(context), {}
+    for j = #names, 2, -1 do
+        if not is_deciding[names[j]] and total_under(columns, 0) > context.width then
+            table.remove(columns, j)
+            table.insert(left_out, 1, names[j])
+        end
+    end
     while limit > 0 and total_under(columns, limit) > context.width do limit = limit - 1 end
     for i = 1, #rows + 1 do
         local parts = {}
@@ -61,5 +69,5 @@ return function(context, rows, names)
         end
         lines[i] = table.concat(parts, (" "):rep(GAP)):gsub("%f[%s]%s+$", "")
     end
-    return table.concat(lines, "\n"), #columns, is_shortened
+    return table.concat(lines, "\n"), left_out, is_shortened
 end

@@ -7,8 +7,10 @@ local typed_amounts = require "console.typed_amounts"
 
 local M = {}
 
+--- Returns what runs a read for the client itself, in the scratch copy if one is open.
+---@param session ConsoleSession
 ---@return AmountLookup
-local function lookup_of(session)
+function M.lookup_of(session)
     if not session.scratch then return session.connection end
     return { call = function(_, words)
         local copy = session.scratch:need_copy()
@@ -47,7 +49,7 @@ function M.convert(session, line)
     local function is_literal(position)
         return line:sub(starts[position], starts[position] + #words[position] - 1) == words[position]
     end
-    local changed, new_words = typed_amounts.convert(definition, words, lookup_of(session), is_literal), {}
+    local changed, new_words = typed_amounts.convert(definition, words, M.lookup_of(session), is_literal), {}
     if not next(changed) then return line end
     for position, word in ipairs(words) do
         if is_literal(position) then
@@ -64,7 +66,7 @@ end
 function M.say(session, line)
     local may_have_amount = native.is_terminal(io.stderr) and line:find "%d"
     local definition = may_have_amount and session:knows_commands() and line_help.command_of(line)
-    local note = definition and typed_amounts.note(definition, (command_line.split(line)), lookup_of(session))
+    local note = definition and typed_amounts.note(definition, (command_line.split(line)), M.lookup_of(session))
     if note then program.note(note) end
 end
 

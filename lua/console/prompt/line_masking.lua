@@ -116,6 +116,14 @@ local function has_secret_content(word)
     return has_address(word) or (word:find '^{.*"data"%s*:' and word:find '"seat"')
 end
 
+local function is_personal_filter(value)
+    local column = value.argument == request_words.FILTER and value.text:match "^[^=!<>~]*" or ""
+    for field in column:gmatch "%a+" do
+        if PRIVATE_FIELDS[field] then return true end
+    end
+    return false
+end
+
 --- Returns the words of a command line that must be masked, as a table from each word's position to its replacement.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[] The command's name and its arguments.
@@ -124,7 +132,8 @@ function M.masks(definition, words)
     local masks = {}
     for _, value in ipairs(request_words.values(definition, words)) do
         local is_unknown = not value.argument and definition.name ~= "help" -- The console searches for its words.
-        if is_unknown or value.argument and value.argument.secret or has_secret_content(value.text) then
+        local is_secret = value.argument and value.argument.secret or is_personal_filter(value)
+        if is_unknown or is_secret or has_secret_content(value.text) then
             masks[value.position] = value.prefix .. MASK
         end
     end

@@ -15,6 +15,7 @@ local home_folder = require "console.prompt.home_folder"
 local host = require "base.host"
 local line_amounts = require "console.prompt.line_amounts"
 local line_help = require "console.prompt.line_help"
+local line_lists = require "console.prompt.line_lists"
 local local_lines = require "console.prompt.local_lines"
 local lost_session = require "console.prompt.lost_session"
 local lua_source = require "base.lua_source"
@@ -268,7 +269,8 @@ local function wrong_place(session, statement, code)
         hint = own_lines.misplaced(rest) or ("type `%s`"):format(rest) }
 end
 
-local function run_on_node(session, statement, hooks)
+---@param runner? LineRunner
+local function run_on_node(session, statement, hooks, runner)
     check_node(session, statement)
     require "console.prompt.modules"(session, statement)
     local topic = line_help.topic(statement)
@@ -278,7 +280,7 @@ local function run_on_node(session, statement, hooks)
         running.has_result = running.has_result or kind == "value" or kind == "lua"
         on_frame(kind, ...)
     end
-    local status, problem = session.connection:run_line(statement, hooks)
+    local status, problem = (runner or session.connection):run_line(statement, hooks)
     if status ~= INCOMPLETE then lost_session.note(session, statement) end
     if running.refusal then return program.FAILED, running.refusal end
     if status == INCOMPLETE and not problem then return nil end
@@ -297,19 +299,23 @@ local function run_on_node(session, statement, hooks)
     return shown or status, help_problem
 end
 
+--- Returns the line to send, and what runs it if the client must read all pages of its list.
+---@return string line, LineRunner? runner
 local function without_output_options(session, line)
-    local printer, has_any = session.printer, line:find "%s%-%-columns" or line:find "%s%-w%s"
-    local is_known = has_any and load_commands(session, true) or printer.on_terminal
+    local printer, options = session.printer, {}
+    local has_any = line:find "%s%-w%s" or line:find "%s%-%-" and output_options.may_have((line_help.words(line)))
+    local is_known = has_any and load_commands(session, true) or (printer.on_terminal or session.output)
         and (session.typed or session:knows_commands()) -- The editor keeps them current.
     local definition = is_known and line_help.command_of(line)
     if not definition then return line end
     if has_any then
         local rest, format = output_options.format_of_line(definition, line)
         if format then session.usual_format, printer.format = printer.format, printers.new(format).format end
-        line, printer.chosen = output_options.from_line(definition, rest)
+        line, options = output_options.from_line(definition, rest)
     end
-    local flag = printer:expect(definition, (line_help.words(line)))
-    return flag and line:gsub("%S+", function(name) return name .. " " .. flag end, 1) or line
+    local flag = printer:expect(definition, line_help.words(line), options)
+    return flag and line:gsub("%S+", function(name) return name .. " " .. flag end, 1) or line,
+        line_lists.runner(session, definition, options.query)
 end
 
 --- Asks what a command needs, and returns the line to send. Piped lines before version 0.8 are sent as they are.
@@ -345,8 +351,9 @@ local function run_statement(session, statement)
     if words then
         status, problem = run_backup(session, words)
     elseif not status then
-        local line = past_gate(session, without_output_options(session, statement), hooks)
-        status, problem = run_on_node(session, returns.watch(line, session.running, hooks), hooks)
+        local rest, runner = without_output_options(session, statement)
+        local line = past_gate(session, rest, hooks)
+        status, problem = run_on_node(session, returns.watch(line, session.running, hooks), hooks, runner)
     end
     if problem and session.first_line then count_from(session.first_line, problem) end
     if status or session.exit_status then return finish(statement, status, problem) end
@@ -529,7 +536,8 @@ function Session:feed(line)
     local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
     self.is_strict = self.is_strict or behaviours.has(version, "strict_pipes")
     if version and not behaviours.problem(version, "script") then self.version = version end
-    self.running, self.printer.chosen, self.printer.response = { text = statement, undefined = {} }, nil, nil
+    self.running = { text = statement, undefined = {} }
+    self.printer:forget_command()
     local succeeded = program.status_of(function()
         return run_line(self, begin_redirection(self, line)) and program.DONE or program.FAILED
     end) == program.DONE

@@ -125,6 +125,10 @@ local function code_of(script, statement)
     end
     if local_lines.subcommand(text) then return nil, first end
     if not line_help.keep(text) then return nil, "a statement that may contain a password or a secret" end
+    if definition and select(2, output_options.from_line(definition, text)).query then
+        -- The next statements must not take other rows for its result.
+        return "_, _1, _2, _3 = nil, nil, nil, nil", ("`%s` with --sort, --filter or --day"):format(first)
+    end
     if definition then return command_code(script, definition, text) end
     local is_lua = load(text, "", "t") or load("return " .. text:gsub("^=", ""), "", "t")
     if is_lua then return lua_code(script, text) end

@@ -2,8 +2,10 @@
 ---@type FeatureConsole
 return {
     commands = {
-        search = { in_scratch = true,
+        search = { in_scratch = true, deciding = "customer",
             columns = "order status name event seats price currency customer" },
-        orders = { columns = "order event status customer seats price currency balance expires_at" },
+        orders = { columns = "order event status customer seats price currency balance expires_at",
+            deciding = "balance" },
+        ["orders my-orders"] = { day = "booked_at" },
     },
 }

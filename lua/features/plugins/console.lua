@@ -3,7 +3,7 @@
 return {
     commands = {
         ["plugin-checks"] = { wraps = true },
-        plugins = { columns = "name version enabled revision error summary" },
+        plugins = { columns = "name version enabled revision error summary", deciding = "error" },
         ["plugin-set"] = { confirm = { "delete data of the plugin WHAT, because no value follows", arguments = 2 } },
         ["plugin plugins plugin-changes install-plugin change-plugin"] = { times = "kept_until undo_until" },
         ["deploy-together rehearse-together"] = { times = "kept_until" },

@@ -9,7 +9,7 @@ end
 
 ---@type FeatureConsole
 return {
-    commands = { runs = { columns = table.concat(COLUMNS, " "), legend = legend } },
+    commands = { runs = { columns = table.concat(COLUMNS, " "), deciding = "outcome", legend = legend } },
     text = function(context, value, columns, grid)
         if context.expand and not context.piped then return nil end
         local first, last = value[1], value[#value]

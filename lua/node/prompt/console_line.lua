@@ -40,6 +40,15 @@ local function remembering(line)
     end
 end
 
+--- Replaces the latest result with the rows that the client has sorted or filtered (console/prompt/line_lists.lua).
+---@param line ConsoleLine
+local function replace_result(line, text)
+    local require_builtin = line.runtime.require_builtin
+    local value = require_builtin("node.scripts.order_fields").adapt(line.globals.json.decode(text))
+    require_builtin("node.prompt.value_display").note_response(value)
+    line.globals._1, line.variables._ = value, value
+end
+
 --- A line that was sent again may already have run, so it needs a request ID.
 ---@param line ConsoleLine
 local function reject_repetition(line)
@@ -151,6 +160,8 @@ return function(line)
     end
     local switch = line.text:match "^%-%-usher:read%-only (%a+)$"
     if switch then return line.runtime.set_read_only(switch) end
+    local result = line.text:match "^%-%-usher:result ([^\n]+)"
+    if result then return replace_result(line, result) end
     local text = trim(line.text)
     require("node.scripts.version").resume_session()
     if is_command(line, text) then

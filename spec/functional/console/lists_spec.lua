@@ -24,6 +24,11 @@ gala                                                               open    33   
 dream  真夏の夜の夢: A Midsummer Night's Dream  2080-06-21T19:30Z  open    36    0     0       0        hall
 ]],
 }
+local FOOTERS = {
+    [44] = "(2 rows, without status, free, held, booked,\nblocked, chart; `--columns all` shows all\nfields)",
+    [80] = "(2 rows, without chart; `--columns all` shows all fields)",
+    [200] = "(2 rows; `--columns all` shows all fields)",
+}
 
 describe("a list", function()
     local c, dir, t
@@ -43,7 +48,7 @@ describe("a list", function()
 
     for width, screen in pairs(SCREENS) do
         it(("has one line for each row at %d columns"):format(width), function()
-            assert.equal(screen .. "(2 rows; `--columns all` shows all fields)\n[ended 0]\n", open("events", width))
+            assert.equal(screen .. FOOTERS[width] .. "\n[ended 0]\n", open("events", width))
         end)
     end
 

@@ -133,17 +133,6 @@ static int hash_text(lua_State *L)
     return 1;
 }
 
-static int last_element(lua_State *L)
-{
-    struct span list = native_span(L, 1), last = json_last_element(list);
-    if (last.len == 0) {
-        return 0;
-    }
-    lua_pushlstring(L, last.data, last.len);
-    lua_pushinteger(L, last.data - list.data + 1);
-    return 2;
-}
-
 static int json_member(lua_State *L)
 {
     struct span object = native_span(L, 1), member;
@@ -189,7 +178,6 @@ const luaL_Reg native_client_functions[] = {
     { "trust_file", trust_file },
     { "trust_profile_later", trust_profile_later },
     { "address_with_scheme", address_with_scheme },
-    { "last_element", last_element },
     { "json_member", json_member },
     { "json_elements", json_elements },
     { "random_id", random_id },

@@ -31,12 +31,14 @@ local function common_options(definition)
 end
 
 local function columns_option(definition)
-    local is_list = (definition.response or ""):find("[]", 1, true)
-        or node.require("base.console_declarations").command(definition.name).columns
+    local facts = node.require("base.console_declarations").command(definition.name)
+    local rows = node.require("console.output.declared_types").rows_of(definition.response or "")
+    local may_read = definition.read or definition.read_only or facts.reads or facts.adds_dry_run
+    if not (rows and may_read) then return nil end
     for _, argument in ipairs(definition.args) do
         if argument.option and argument.name == "columns" then return nil end
     end
-    return is_list and "The shell and the console also accept --columns NAME,...; see `help columns`." or nil
+    return "The shell and the console also accept --columns, --sort and --filter; see `help filter`."
 end
 
 local TEXT_WIDTH = 78
@@ -151,9 +153,11 @@ COMMAND ?            show the command's help
 $NAME, $(EXPRESSION) use a Lua value as an argument, as in `cancel $_.order`
 COMMAND > FILE       write the output to a file; `> FILE LINE` works for any line
 LIST --columns A,B   choose the columns of a list
+LIST --sort -A --filter 'B>0'
+                     sort a list, and select its rows
 backup FILE, policy deploy|test|check|diff|debug PATH
                      these use files on your machine
-See also `help columns`, `help pager`, `help consolerc` and `help completion`.]],
+See also `help columns`, `help filter`, `help pager`, `help consolerc` and `help completion`.]],
     lua = [[
 usher.hold { event = "1", customer = "ann", seats = { "A1" } }
                      call a command (write _ for -); returns the response, or nil, message, code
