@@ -117,7 +117,7 @@ return {
         test = "test_quorum", case = "test_full_cluster_moves_to_larger_disks",
     },
     {
-        name = "stall-excuses-hung-disk", breaks = "a remaining voter has stored the change, whatever the other disks do",
+        name = "stall-excuses-hung-disk", breaks = "every remaining voter in action has stored the change",
         file = "src/cluster/members/quorum.c",
         from = "return fault != NULL ? fault : log_fault(", to = "return fault || ignores_disks ? fault : log_fault(",
         test = "test_quorum", case = "test_second_stall_does_not_excuse_a_hung_disk",

@@ -11,7 +11,7 @@ return {
         -- cluster
         "vote-after-message", "cut-append-vouches", "read-without-round", "speculation-kept",
         "ready-too-early", "majority-founds", "early-copy-leads-alone", "wrong-clock-chosen", "two-clocks-forget",
-        "slow-vote-times-out",
+        "slow-vote-times-out", "quarantine-forgotten",
         -- service
         "answer-before-commit", "refusal-on-speculation", "local-read-speculates", "follower-reads-at-once",
         "requeued-by-slot",
