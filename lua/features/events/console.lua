@@ -3,5 +3,6 @@
 return {
     commands = {
         ["explain-times watch"] = { reads = true },
+        ["explain-times"] = { times = "from to" },
     },
 }
