@@ -11,8 +11,8 @@ int command_staff_role(const struct command_def *def)
     if (def->staff_role != STAFF_UNSET) {
         return def->staff_role;
     }
-    if (def->plugin != NULL && def->audience == AUDIENCE_USHER) {
-        return STAFF_NONE; /* Only the plugin's own code needs such a step. */
+    if (def->audience == AUDIENCE_USHER) {
+        return STAFF_NONE; /* Only Usher's or a plugin's own code needs such a step. */
     }
     if (def->access == ACCESS_CLIENT) {
         return STAFF_CASHIER;

@@ -306,7 +306,7 @@ function RecordSet:each(where, options) end
 ---@field console_only? boolean Whether the command needs a terminal. OpenAPI omits such commands.
 ---@field audience? "people"|"pages"|"usher" Whom the command is for. The default is `"people"`. The lists of `help` and
 --- tab completion leave out a command for `"pages"`, and one for `"usher"`, which is a step that only other code calls.
---- No staff role can run such a step of a plugin, unless it declares `staff_role`.
+--- No staff role can run such a step, unless it declares `staff_role`.
 ---@field secret? boolean For a built-in command, whether `log` and `monitor` mask all of its values.
 ---@field superseded? string From version 0.8.0, the name of the command to use instead. This one keeps working, but the
 --- lists of `help` and tab completion leave it out.

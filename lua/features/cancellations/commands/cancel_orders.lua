@@ -2,7 +2,7 @@
 local calling_off = require "features.cancellations.calling_off"
 
 return command {
-    name = "cancel-orders", group = "events", kind = "transaction", access = "operator",
+    name = "cancel-orders", group = "events", kind = "transaction", access = "operator", staff_role = "manager",
     since = "0.3.0", response = "CancellationStep", audience = "usher",
     summary = "Run one step of cancel-event",
     example = "cancel-orders 1",
