@@ -194,6 +194,7 @@ function M.run(o, word)
             commit = from.commit, changes = list(plan.lines), scripts = list(plan.drift),
             unmentioned = list(plan.unmentioned) })
     end
+    if plan.stays_different and not o.dry_run then return DIFFERS end
     return o.exit_code and differs and DIFFERS or program.DONE
 end
 

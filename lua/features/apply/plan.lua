@@ -26,6 +26,7 @@ local VALUE_CHARACTERS_MAX = 100
 ---@field lines string[] The differences.
 ---@field unmentioned string[] What only the cluster has.
 ---@field drift string[] The differences that `apply` cannot remove.
+---@field stays_different? boolean Whether one of those is certain.
 ---@field steps (fun(): table?)[] They make the changes, and may return a response with warnings.
 ---@field transactions string[] The argument of each `deploy-together`.
 ---@field state string The `state` that the first of them expects.

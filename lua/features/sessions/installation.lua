@@ -30,6 +30,7 @@ local function compare(plan, wanted)
     for _, address in ipairs(cluster.other_scripts) do
         differs("%s runs other scripts than %s", address, cluster.node)
     end
+    plan.stays_different = plan.drift[1] ~= nil
     for _, address in ipairs(wanted.scripts and cluster.unreachable or {}) do
         differs("%s is unreachable, so its scripts are unknown", address)
     end

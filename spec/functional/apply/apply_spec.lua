@@ -232,11 +232,13 @@ describe("usher apply", function()
         stage(0, "--dry-run", "--exit-code")
         write("watch.lua", "-- Version 2\n")
         assert.matches("does not run this version", stage(3, "--dry-run", "--exit-code"))
+        assert.matches("does not run this version", stage(3, "--yes"))
         files.write(script, "-- Version 2\n")
         local c = clusters.production
         c:must(1, "scripts", "reload")
-        process.wait_for("the nodes report", 30, function() return #c:must(1, "applied").other_scripts == 2 end)
         assert.matches("runs other scripts", run(3, "production", "apply", folder, "--dry-run", "--exit-code"))
+        for node = 2, 3 do c:must(node, "scripts", "reload") end
+        assert.same({}, c:must(1, "applied").other_scripts)
     end)
 
     it("names the line of a mistake, with a suggestion", function()

@@ -1,5 +1,6 @@
 --- The commands `applied` and `rehearse-together`, which tell `usher apply` what only a node knows.
 local node = ...
+local member_reports = node.require "features.cluster.node.member_reports"
 local rehearsal = node.require "node.rehearsal.start"
 local stored = node.require "features.apply.stored"
 
@@ -17,7 +18,7 @@ end
 
 local function applied()
     node.read()
-    local response, members, own = node.stored(stored.applied.key) or {}, node.members(), nil
+    local response, members, own = node.stored(stored.applied.key) or {}, member_reports.comparable(node), nil
     response.changed_since = changed_since(response)
     response.managed, response.state, response.policy = nil, nil, nil
     response.node, response.other_scripts, response.unreachable = node.status().address, json.list(), json.list()
