@@ -3,6 +3,7 @@
 local behaviours = require "base.behaviours"
 local expressions = require "checker.expressions"
 local internals = require "checker.internals"
+local library_loading = require "checker.scripts.library_loading"
 local new_flow = require "checker.scripts.flow"
 local new_types = require "checker.scripts.inference"
 local set_of = require("base.collections").set_of
@@ -171,12 +172,26 @@ local function add_findings(findings, script)
         return seen[a.text] < seen[b.text] or seen[a.text] == seen[b.text] and a.text < b.text
     end)
     table.move(found, 1, #found, #findings + 1, findings)
+    library_loading(script, findings)
+end
+
+local function names_write(script)
+    for _, call in ipairs(script.command_calls) do
+        if call.definition and not (call.definition.read or call.definition.read_only) then return true end
+    end
+    for _, file in ipairs(script.files) do
+        for _, e in ipairs(file.expressions) do
+            if e.kind == "call" and script.types:callee(e) == "script.batch" then return true end
+        end
+    end
+    return false
 end
 
 --- A file that does not compile has no findings.
 ---@param sources ScriptSource[] Node scripts are checked together, because they can call each other's commands.
 ---@param commands KnownCommands
----@return ScriptFinding[]
+---@return ScriptFinding[] findings
+---@return fun(): boolean may_write Tells whether the first script is seen to call a command that writes.
 return function(sources, commands)
     local scripts, findings, defined = {}, {}, {}
     for i, source in ipairs(sources) do scripts[i] = read(source, commands, defined) end
@@ -187,5 +202,5 @@ return function(sources, commands)
                 is_error = script.is_strict or false })
         end
     end
-    return findings
+    return findings, function() return select(2, pcall(names_write, scripts[1])) == true end
 end

@@ -3,7 +3,7 @@ local declarations = require "checker.scripts.declarations"
 local did_you_mean = require "base.did_you_mean"
 local expressions = require "checker.expressions"
 local globals = require "node.scripts.globals"
-local host = require "base.host"
+local is_module = require "checker.scripts.is_module"
 local wording = require "checker.scripts.wording"
 
 local shown = wording.shown
@@ -88,10 +88,8 @@ end)
 
 check("call", function(e, script)
     local name = script.modules and expressions.required(e)
-    if not name or expressions.file_of(script.modules, name) or declarations.module(name) then return nil end
-    local is_built_in = name:find "^cjson" or declarations.globals[name] or globals.OMITTED[name]
-        or host.source((name:gsub("%.", "/")))
-    return not is_built_in and ("there is no module '%s'; %s"):format(name, declarations.module("usher." .. name)
+    if not name or is_module(script.modules, name) then return nil end
+    return ("there is no module '%s'; %s"):format(name, declarations.module("usher." .. name)
         and ("did you mean 'usher.%s'?"):format(name) or "see `help require`"), e.scope.scope ~= nil
 end)
 

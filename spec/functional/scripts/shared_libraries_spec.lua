@@ -143,6 +143,17 @@ describe("shared libraries", function()
         end
     end)
 
+    it("get a warning from a script's check if they cannot load", function()
+        write { ["parts/tariff/init.lua"] = 'return require(... .. ".rates")', ["parts/tariff/rates.lua"] = "return 1",
+            ["parts/lonely.lua"] = 'pcall(require, "optional")\nreturn require "absent"' }
+        project("fares", { ["usher.libraries.lua"] = 'return { { folder = "../parts" } }',
+            ["fare.lua"] = 'print(require "tariff", require "lonely")' })
+        local text = usher(0, "script", "check", "fares/fare.lua")
+        has(text, "warning: tariff/init.lua:1: the library may not load")
+        has(text, "lonely.lua:2: the library may not load: there is no module 'absent'")
+        assert.not_matches("optional", text)
+    end)
+
     it("may compute the name of a module", function()
         write { ["kits/kit/init.lua"] = "", ["kits/kit/text.lua"] = 'return function(n) require("kit." .. n) end' }
         usher(0, "plugin", "check", project("miles", { ["usher.libraries.lua"] = 'return { { folder = "../kits" } }',
