@@ -38,6 +38,7 @@ local LEVELS = {
     old_seat_batches = 7, -- An older leader would tell the buyers of a new hall without their old seats.
     paced_erasures = 8, -- The option --pace of `erase-step`.
     payment_requeue = 6, -- The options --requeue and --slower of `start-payment`.
+    run_starts = 9, -- An older leader would refuse a run's `script_started_at` and `guards_starts`.
     run_terms = 8, -- An older leader cannot read a tag with "+", and would ignore the changed orders.
     runs = 7, -- An older leader would refuse the writes of a script's run.
     runs_by_script = 8, -- An older leader would know no runs by script or job, and no roll call.
@@ -63,7 +64,8 @@ local LEVELS = {
 }
 
 --- The release that introduced each feature level.
-local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0", [8] = "0.8.0", [9] = "0.9.0" }
+local VERSIONS = { [3] = "0.3.0", [4] = "0.4.0", [5] = "0.5.0", [6] = "0.6.0", [7] = "0.7.0", [8] = "0.8.0",
+    [9] = "0.9.0" }
 
 --- The release that introduced the highest level.
 M.NEWEST_VERSION = VERSIONS[9]

@@ -12,4 +12,7 @@ function M.units(name, items, key) return require "node.scripts.runs.units"(jour
 
 function M.limit(limits) return journal("limit").run:limit(limits) end
 
+-- All jobs of a VM share this module, but each has its own start.
+setmetatable(M, { __index = function(_, name) return name == "started_at" and journal(name).run.started_at or nil end })
+
 return M --[[@as ScriptModule]]

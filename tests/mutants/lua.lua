@@ -148,7 +148,7 @@ return {
     {
         name = "read-only-lua-writes", breaks = "a read-only session refuses the writes of Lua",
         file = "lua/node/prompt/read_only.lua",
-        from = 'ipairs { "call", "ask" }', to = 'ipairs { "ask" }',
+        from = "commands[i] = allowed(host, words)", to = "commands[i] = words",
         spec = "spec/functional/console/console_setup_spec.lua", case = "refuses every write", seconds = 300,
     },
     {

@@ -22,13 +22,13 @@ end
 ---@param o Invocation
 function M.is_named(o) return (given_addresses(o) or o.profile or o.file) ~= nil end
 
---- Returns the options that have chosen the cluster and the user, quoted for a shell. A suggested command needs them,
---- or it could reach another cluster.
+--- Returns the options that have chosen the cluster, quoted for a shell. A suggested command needs them, or it could
+--- reach another cluster.
 ---@param o Invocation
 ---@return string[]
 function M.typed_options(o)
     local words = {}
-    for _, option in ipairs { "--at", "--file", "--config", "--ca", "--user" } do
+    for _, option in ipairs { "--at", "--file", "--config", "--ca" } do
         local value = o[require("console.forms").CLIENT_OPTIONS[option].key]
         words[#words + 1] = value and option .. " " .. program.shell_word(value) or nil
     end
@@ -46,7 +46,7 @@ local function use_login(o, profile)
         if not is_listed[address] then return end
     end
     native.trust_profile(profile)
-    o.user, o.password = login, native.profile_password(profile, login)
+    o.user, o.password, o.is_profile_login = login, native.profile_password(profile, login), true
 end
 
 --- Sets `o.addresses`, and chooses the certificates to trust for them and the login.

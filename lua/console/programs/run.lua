@@ -1,5 +1,6 @@
 --- Implements `usher run`, which runs a script on a node and exits with the script's status.
 local cluster = require "console.connection.cluster"
+local kept_runs = require "console.scripts.kept_runs"
 local native = require "console.native"
 local options = require "console.scripts.options"
 local own_node = require "console.connection.own_node"
@@ -9,7 +10,7 @@ local script_file = require "console.scripts.file"
 local script_run = require "console.scripts.run"
 
 local function run(o)
-    local line = options.parse(o.words, o.word)
+    local line, _ <close> = kept_runs.recall(o, options.parse(o.words, o.word))
     cluster.resolve(o)
     local script = script_file.of_line(line)
     local printer = printers.new(o.format)

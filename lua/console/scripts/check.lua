@@ -35,7 +35,7 @@ end
 ---@param scripts ScriptFile[]
 ---@param kind? "client"|"node"
 ---@param connection? Connection Without it, only the built-in commands are known.
----@return ScriptFinding[]
+---@return ScriptFinding[], fun(): boolean may_write
 function M.findings(scripts, kind, connection)
     local sources = {}
     for i, script in ipairs(scripts) do
@@ -65,15 +65,19 @@ function M.report(findings, outcome, warn)
         message = ("%s, because the check found %s"):format(outcome, program.counted(errors, "error")) }, 0)
 end
 
-local has_passed = setmetatable({}, { __mode = "k" })
+--- For each script that has passed, the function that tells whether it may write.
+local passed = setmetatable({}, { __mode = "k" })
 
 --- Raises a Problem if a client script must not run. After its dry run, a script is not checked again.
 ---@param connection Connection
 ---@param script ScriptFile
+---@return fun(): boolean may_write Tells whether the script is seen to call a command that writes.
 function M.before_run(connection, script)
-    if has_passed[script] then return end
-    M.report(M.findings({ script }, "client", connection), script.name .. " was not run")
-    has_passed[script] = true
+    if passed[script] then return passed[script] end
+    local findings, may_write = M.findings({ script }, "client", connection)
+    M.report(findings, script.name .. " was not run")
+    passed[script] = may_write
+    return may_write
 end
 
 return M

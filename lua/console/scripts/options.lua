@@ -27,6 +27,10 @@ local M = {}
 ---@field resume? integer
 ---@field max_writes? integer
 ---@field max_money? integer
+---@field recalled? RecalledRun It is set if the script and its arguments come from kept_runs.lua.
+---@field may_write? fun(): boolean Tells whether the check has seen a command that writes.
+---@field seed? string The seed of the script's random numbers. It is new for each start.
+---@field started_at? integer `script.started_at`, once an execution has reported it.
 
 --- The declaration of `run`, in the shell and in the console.
 ---@type Form
@@ -38,7 +42,8 @@ M.FORM = {
         .. "options must come before the script's name.",
     example = "usher run lua/scripts/seat-map.lua 1",
     args = {
-        { "script", "file", meta = "SCRIPT.lua", help = "the script's path on your machine" },
+        { "script", "file", meta = "SCRIPT.lua", optional = true,
+            help = "the script's path on your machine. `--resume` needs none on the machine that started the run" },
         { "arg", "string", optional = true, many = true, help = "an argument for the script. `@FILE` passes the file's "
             .. "text. Arguments after `--` are passed on even if they look like options" },
     },
@@ -71,6 +76,7 @@ end
 
 local function parse(form, words, word)
     local line = syntax.parse(form, words, { word = word }) --[[@as table]]
+    if not (line.args[1] or line.resume and word) then program.usage_error(line, "run needs SCRIPT.lua") end
     line.typed, line.words, line.passed = words, line.args, {}
     for i = 2, (line.literal_from or #line.words + 1) - 1 do
         local name = program.split_option(line.words[i])
@@ -92,8 +98,9 @@ function M.parse(words, word) return parse(M.FORM, words, word) end
 ---@return RunCommandLine
 function M.for_script(line, source)
     if behaviours.has(version.declared_in(source), "late_run_options") then
+        local recalled = line.recalled
         line = parse(WITH_LATE_OPTIONS, line.typed or line.words, line.word)
-        line.must_declare = line.passed
+        line.must_declare, line.recalled = line.passed, recalled
     end
     local mistake = contradiction(line)
     if mistake then error({ code = "BADARG", message = mistake, status = program.USAGE }, 0) end
@@ -135,6 +142,7 @@ function M.attach(line, script, more)
     local options = { work = work_of(line, script), resume = line.resume, again = line.again, review = line.review,
         can_ask = gate.has_person(), limits = next(limits) and limits, yes = line.yes,
         files = file_names(line), misplaced = line.misplaced, unknown = line.unknown, element = line.element,
+        seed = line.seed, started_at = line.started_at, literal_from = line.literal_from and line.literal_from - 1,
         must_declare = (line.must_declare or {})[1] and line.must_declare }
     for name, value in pairs(more or {}) do options[name] = value end
     copy.modules = (script.modules or "") .. with_length "run.json" .. with_length(json.encode(options))

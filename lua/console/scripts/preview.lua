@@ -39,11 +39,11 @@ local function note_ending(preview, status, problem)
 end
 
 ---@param preview Preview
-local function execute(preview, o, paused, script, tapes)
+local function execute(preview, o, paused, script, shared)
     local connection <close> = paused:another()
     local trial, started_ms = options.attach(script.line, script, { preview = true }), native.now_ms()
     trial.dry_run = true
-    local streams <close> = script_streams.new(trial, NO_PRINTER, nil, tapes)
+    local streams <close> = script_streams.new(trial, NO_PRINTER, nil, shared)
     local progress <close> = progress_line.start "making a preview (seconds)"
     local hooks = { close_on_interrupt = true, activity = "copying the state for a preview" }
     streams.shares_input = true
@@ -95,12 +95,12 @@ end
 ---@param o Invocation
 ---@param paused Connection The connection of the paused script.
 ---@param script ScriptFile
----@param tapes table<string, InputTape>
+---@param shared SharedInput
 ---@param request ApprovalRequest
 ---@return { yes: boolean, agreed?: table<string, integer> }
-return function(o, paused, script, tapes, request)
+return function(o, paused, script, shared, request)
     local preview = { amounts = {}, titles = {}, samples = new_samples() } ---@type Preview
-    local _, problem = program.try(execute, preview, o, paused, script, tapes)
+    local _, problem = program.try(execute, preview, o, paused, script, shared)
     if native.was_interrupted() then return { yes = false } end
     if problem then preview.doubt = problem.message end
     show(preview, request.notes)

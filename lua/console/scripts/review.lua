@@ -7,7 +7,7 @@ local program = require "console.program"
 local M = {}
 
 local EVENTS_SHOWN = 20
-local OUTPUT_FRAMES = { out = true, value = true, lua = true, row = true, columns = true }
+M.OUTPUT_FRAMES = { out = true, value = true, lua = true, row = true, columns = true }
 
 --- The kinds of amounts (src/policy/runs/run_amounts.h) in the order of the summary, and what they count.
 local KINDS = { { "command", "write" }, { "event", "change" }, { "sold" }, { "credited" }, { "paid" }, { "owed" },
@@ -29,7 +29,7 @@ function M.collector(on_frame)
     return function(kind, text, columns)
         if kind == "amounts" then
             M.add(amounts, text)
-        elseif not OUTPUT_FRAMES[kind] then
+        elseif not M.OUTPUT_FRAMES[kind] then
             on_frame(kind, text, columns)
         end
     end, amounts

@@ -2,7 +2,9 @@
 local cluster = require "console.connection.cluster"
 local gate = require "console.gate"
 local json = require("base.host").json
+local kept_runs = require "console.scripts.kept_runs"
 local native = require "console.native"
+local new_copies = require "console.scripts.file_copies"
 local options = require "console.scripts.options"
 local program = require "console.program"
 local review = require "console.scripts.review"
@@ -31,7 +33,7 @@ local function resume_command(o, script, run, is_at_limit)
     local words = program.join({ "usher run --resume", run }, cluster.typed_options(o))
     local line = script.line
     words[#words + 1] = bounds_of(line, is_at_limit)
-    for i, word in ipairs(line.words) do
+    for i, word in ipairs(line.recalled and {} or line.words) do
         if i == line.literal_from then words[#words + 1] = "--" end
         words[#words + 1] = word:find "^@[%w_./-]+$" and word or program.shell_word(word)
     end
@@ -79,13 +81,14 @@ local function aftermath(script, count, is_lost, run, o)
     end
     if count.open > 0 then parts[#parts + 1] = ("%d more may have been"):format(count.open) end
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
+    local login = o.user and not (o.is_profile_login or script.line.recalled) and ", with your --user" or ""
     if run and needs_approval(script.line, is_at_limit) and not gate.has_script_person() then
-        return ("%s; nothing is undone\nto see the rest and finish it, run this at a terminal: %s\n"
+        return ("%s; nothing is undone\nto see the rest and finish it, run this at a terminal%s: %s\n"
             .. "without a terminal, put a higher --max-writes or --max-money in place of --review")
-            :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
+            :format(table.concat(parts, ", "), login, resume_command(o, script, run, is_at_limit))
     elseif run then
-        return ("%s; nothing is undone\nto finish the run without repeating a write: %s")
-            :format(table.concat(parts, ", "), resume_command(o, script, run, is_at_limit))
+        return ("%s; nothing is undone\nto finish the run without repeating a write%s: %s")
+            :format(table.concat(parts, ", "), login, resume_command(o, script, run, is_at_limit))
     end
     return ("%s; nothing is undone, so check `usher log`, and what `usher run --dry-run %s ...` would do, before you "
         .. "run it again"):format(table.concat(parts, ", "), script.name == "stdin" and "-" or script.name)
@@ -96,12 +99,36 @@ local function pauses(connection, script)
     return script.line.must_declare ~= nil and not (connection --[[@as ScratchLink]]).copy
 end
 
-local function run_once(o, connection, script, hooks, printer, input, tapes)
+--- Keeps the command line of a run that can be resumed, and forgets that of a finished one.
+local function note_run(o, connection, streams, frame, is_finished)
+    if not frame or (connection --[[@as ScratchLink]]).copy then return end
+    local line, run = streams.script.line, json.decode(frame).run
+    if is_finished then return kept_runs.forget(o, line, run) end
+    kept_runs.keep(o, line, run, streams:has_read_input())
+end
+
+--- Says how a script has ended, if the user has approved it or may have expected writes.
+local function note_success(script, count, is_approved, has_output)
+    if script.dry_run then return end
+    if is_approved or script.line.review then
+        local made = count and not count.node_command and program.counted(count.made, "write")
+        program.note("the script has finished" .. (made and ", and made " .. made or ""))
+    elseif count and has_no_writes(count) and not script.line.resume and native.is_terminal(io.stderr) then
+        local is_report = has_output and not script.line.may_write()
+        if not is_report then program.note "the script has finished, and made no write" end
+    end
+end
+
+local function run_once(o, connection, script, hooks, printer, input, shared)
     local on_frame = assert(hooks.on_frame)
     local count ---@type WriteCount?
     local run ---@type string? The frame `run`.
-    local streams <close> = script_streams.new(script, printer, input, tapes)
-    local is_declined, is_approved = false, false
+    local streams <close> = script_streams.new(script, printer, input, shared)
+    if script.line.recalled and script.line.recalled.has_input and not streams:has_input() then
+        program.fail("BADARG", ("run %d has read standard input, and now there is none"):format(script.line.resume),
+            "give it the same input, in the shell")
+    end
+    local is_declined, is_approved, has_output = false, false, false
     streams.shares_input = script.dry_run and script.line.review or pauses(connection, script)
     local progress_due_ms = native.is_terminal(io.stderr) and native.now_ms() + QUIET_MS or math.huge
     hooks.activity = script.dry_run and "running on a copy of the state" or nil
@@ -110,11 +137,15 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
         if kind == "writes" then
             count = json.decode(text) --[[@as WriteCount]]
             if count.made > 0 then streams.shares_input = false end
+            if count.made > 0 and shared.copies.state == "following" then shared.copies.state = nil end
             if native.now_ms() < progress_due_ms or printer.has_open_line then return end
             progress_due_ms = native.now_ms() + PROGRESS_INTERVAL_MS
             printer:frame("progress", program.counted(count.made, "write") .. " so far")
         elseif kind == "run" then
             run = text
+            note_run(o, connection, streams, run)
+        elseif kind == "started" then
+            script.line.started_at = program.integer(text)
         elseif kind == "confirm" then
             printer:end_progress()
             script_queries.send_answer(connection, function()
@@ -123,12 +154,15 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
         elseif kind == "approve" then
             printer:end_progress()
             script_queries.send_answer(connection, function()
-                local answer = require "console.scripts.preview"(o, connection, script, tapes, json.decode(text))
+                shared.copies.state = "fixed"
+                local answer = require "console.scripts.preview"(o, connection, script, shared, json.decode(text))
+                if not answer.agreed then shared.copies.state = nil end
                 is_declined, is_approved = not answer.yes, answer.yes
                 return json.encode(answer)
             end)
         elseif not streams:serve(connection, kind, text) then
             if kind == "progress" then progress_due_ms = math.huge end -- The script shows its own.
+            has_output = has_output or review.OUTPUT_FRAMES[kind] == true
             on_frame(kind, text, columns)
         end
     end
@@ -143,10 +177,8 @@ local function run_once(o, connection, script, hooks, printer, input, tapes)
         program.note(("%s rejected%s %s"):format(rejected == 1 and "1 write was" or rejected .. " writes were",
             rejected == 1 and "," or ", the first", count.rejection))
     end
-    if status == program.DONE and (is_approved or script.line.review) and not script.dry_run then
-        local made = count and not count.node_command and program.counted(count.made, "write")
-        program.note("the script has finished" .. (made and ", and made " .. made or ""))
-    end
+    if status == program.DONE then note_success(script, count, is_approved, has_output) end
+    note_run(o, connection, streams, run, status == program.DONE)
     if run and status > 0 and not record_failure(connection, run) then return status, problem end
     if is_declined then return program.FAILED, nil, "nothing was changed" end
     if status == program.DONE or not count then return status, problem end
@@ -172,20 +204,24 @@ return function(o, connection, script, hooks, printer, input)
     if script.line and not script.line.must_declare then
         require "console.scripts.older_options"(connection, script.line, script)
     end
-    require("console.scripts.check").before_run(connection, script)
+    local may_write = require("console.scripts.check").before_run(connection, script)
     script.line = script.line or { words = program.join({ script.name }, script.args) }
     local line, on_frame = assert(script.line), assert(hooks.on_frame)
-    local agreed, tapes = nil, {}
+    local can_approve = pauses(connection, script) and gate.has_script_person()
+    local may_preview = line.review or can_approve and not line.yes
+    local agreed, shared = nil, { tapes = {}, copies = new_copies(may_preview and "following" or nil) }
+    line.seed, line.started_at, line.may_write = native.random_id(), nil, may_write
     options.check_cluster(line, connection)
     if line.review and not pauses(connection, script) then
         local trial = options.attach(line, script)
+        shared.copies.state = "fixed"
         trial.dry_run, hooks.on_frame, agreed = true, review.collector(on_frame)
-        local status, problem = run_once(o, connection, trial, hooks, printer, input, tapes)
+        local status, problem = run_once(o, connection, trial, hooks, printer, input, shared)
         if status == program.DONE or next(agreed) then gate.tell(review.summary(agreed, "The dry run")) end
         if status ~= program.DONE then return status, problem, "the dry run has failed, so nothing was changed" end
         if not line.yes then review.ask(connection) end
         hooks.on_frame = on_frame
     end
-    local more = { agreed = agreed, can_approve = pauses(connection, script) and gate.has_script_person() }
-    return run_once(o, connection, options.attach(line, script, more), hooks, printer, input, tapes)
+    local more = { agreed = agreed, can_approve = can_approve }
+    return run_once(o, connection, options.attach(line, script, more), hooks, printer, input, shared)
 end

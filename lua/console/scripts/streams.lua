@@ -24,7 +24,13 @@ local STDIN_PATH = "standard input"
 ---@field kept? KeptLines
 ---@field is_draft? boolean
 ---@field tape? InputTape
+---@field copy? FileCopy
 ---@field chunks_read? integer
+
+--- The input that a script and its preview both read.
+---@class SharedInput
+---@field tapes table<string, InputTape> By the path of a pipe or a device.
+---@field copies FileCopies
 
 --- The open files of one script, which a `<close>` variable can hold.
 ---@class ScriptStreams
@@ -33,6 +39,8 @@ local STDIN_PATH = "standard input"
 ---@field files table<integer, ScriptStream>
 ---@field drafts FileDrafts
 ---@field tapes table<string, InputTape>
+---@field copies FileCopies
+---@field written table<string, true> The paths that this execution has opened for writing.
 ---@field shares_input? boolean Whether another execution of the script may still read the same input.
 ---@field is_waiting? boolean Whether the script has reached its first write, and is not allowed to make it.
 ---@field on_stall? fun(path: string) Only a preview has it. It is called if input cannot be read to its end.
@@ -56,7 +64,10 @@ local function stream_of(streams, path, mode, wants_draft)
         streams.tapes[path] = streams.tapes[path] or new_tape(must_open(io.open(path)))
         return { path = path, tape = streams.tapes[path] }
     end
+    local copy = mode == "r" and not streams.written[path] and streams.copies:of(path)
+    if copy then return { path = path, copy = copy } end
     if mode == "r" then return { path = path, handle = must_open(streams.drafts:read(path)) } end
+    streams.written[path] = true
     local is_dry_run = streams.script.dry_run
     if is_dry_run then streams.printer:error_output(("dry run: %s is not written\n"):format(path)) end
     if (streams.on_stall or wants_draft and not is_dry_run) and not native.is_stream(path) then
@@ -96,9 +107,11 @@ end
 
 local function read(streams, file)
     local data, why = "", nil ---@type string?, string?
-    if file.tape then
+    file.chunks_read = (file.chunks_read or 0) + 1
+    if file.copy then
+        data = file.copy:read(file.chunks_read)
+    elseif file.tape then
         local is_shared = streams.shares_input and (streams.script.dry_run or not file.tape:is_full())
-        file.chunks_read = (file.chunks_read or 0) + 1
         data, why = file.tape:read(file.chunks_read, is_shared, streams.on_stall and PREVIEW_WAIT_MS)
         if not (data or why) and streams.on_stall then streams.on_stall(file.path) end
     elseif file.handle then
@@ -151,6 +164,21 @@ function Streams:serve(connection, kind, text)
     return kind == "write" or kind == "file"
 end
 
+--- Tells whether the script has got anything from standard input, other than from a terminal.
+---@return boolean
+function Streams:has_read_input()
+    local tape = self.tapes[STDIN_PATH]
+    return tape ~= nil and tape.bytes > 0 and not native.is_terminal(tape.handle)
+end
+
+--- Tells whether standard input is a pipe or a file with any text. It waits for that, and the script can still read it.
+---@return boolean
+function Streams:has_input()
+    local tape = self.tapes[STDIN_PATH]
+    if not tape or native.is_terminal(tape.handle) then return false end
+    return (tape:read(1, true) or "") ~= ""
+end
+
 --- Closes the files that the script has left open, and returns the first Problem.
 ---@return Problem?
 function Streams:close()
@@ -168,12 +196,14 @@ Streams.__close = Streams.close
 ---@param script ScriptFile
 ---@param printer { error_output: fun(self: table, text: string) }|Printer
 ---@param input? file* Without it, standard input is empty.
----@param tapes table<string, InputTape> The input that all executions of the script share, by its path.
+---@param shared SharedInput
 ---@return ScriptStreams
-function M.new(script, printer, input, tapes)
+function M.new(script, printer, input, shared)
+    local tapes = shared.tapes
     tapes[STDIN_PATH] = tapes[STDIN_PATH] or input and new_tape(input)
     return setmetatable({ script = script, printer = printer, last_id = STDERR, drafts = new_drafts(), tapes = tapes,
-        files = { [STDIN] = { path = STDIN_PATH, tape = tapes[STDIN_PATH] } } }, Streams)
+        copies = shared.copies, written = {}, files = { [STDIN] = { path = STDIN_PATH, tape = tapes[STDIN_PATH] } } },
+        Streams)
 end
 
 return M

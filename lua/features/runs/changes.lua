@@ -16,14 +16,20 @@ local DETAILS = shapes.record { run = COUNT, token = shapes.required(shapes.inte
     names = shapes.list(shapes.utf8), script_limits = LIMITS, reviewing = shapes.boolean,
     agreed = shapes.map(COUNT, utf8.len, "use text"), files = shapes.list(shapes.utf8), roll_call = COUNT,
     set_aside = shapes.list(COUNT), drops_limits = shapes.boolean, code = shapes.utf8, going = shapes.list(COUNT),
-    changed = shapes.list(shapes.utf8),
+    changed = shapes.list(shapes.utf8), script_started_at = COUNT, guards_starts = shapes.boolean,
     job = shapes.record { queue = shapes.required(shapes.utf8), id = shapes.required(shapes.utf8) } }
 local OF_LEVEL_8 = { survey = true, ["roll-call"] = true, answer = true, attempt = true }
 
 local function conflict(message, hint) deny { code = "CONFLICT", message = message, hint = hint } end
 
---- Keeps the names of the script, its files and its options, small numbers and events. An erasure could not find a
---- person in the other arguments.
+local function is_date(text)
+    local rest = text:match "^[12]%d%d%d%-[01]%d(.*)$"
+    if not rest then return false end
+    return rest == "" or rest:find "^%-[0-3]%d$" ~= nil or rest:find "^%-[0-3]%d[T ]%d%d:%d%d[%d:.+Z-]*$" ~= nil
+end
+
+--- Keeps the names of the script, its files and its options, small numbers, dates and events. An erasure could not find
+--- a person in the other arguments.
 local function impersonal(tx, details)
     local words, is_file = details.words or {}, {}
     local kept = { words[1] }
@@ -31,7 +37,7 @@ local function impersonal(tx, details)
     for i = 2, #words do
         local option, value = words[i]:match "^(%-%-[%l-]+=?)(.*)$"
         value = value or words[i]
-        local is_plain = value:find "^%d?%d?%d?%d?%d?$" or is_file[value] or tx:event(value)
+        local is_plain = value:find "^%d?%d?%d?%d?%d?$" or is_file[value] or is_date(value) or tx:event(value)
         kept[i] = (option or "") .. (is_plain and value or "?")
     end
     return table.concat(kept, " ")
@@ -115,7 +121,8 @@ function CHANGES.begin(tx, details)
     local related = related_run(tx, details, earlier)
     if (earlier or related) and not details.again then return nil, earlier, related end
     local run = new_run(tx, work, impersonal(tx, details))
-    run.names = details.names
+    run.names, run.guards_starts = details.names, details.guards_starts
+    run.script_started_at = details.script_started_at
     if earlier and earlier.outcome ~= "finished" then
         local is_going = false
         for _, id in ipairs(details.going or {}) do is_going = is_going or id == earlier.id end
@@ -191,7 +198,8 @@ function CHANGES.fail(tx, details) return end_run(tx, details, "failed") end
 
 local function response(run, earlier, related)
     return { run = run and records.shown(run), earlier = earlier and records.shown(earlier),
-        related = related and records.shown(related), has_limit = run and next(run.limits) and true }
+        related = related and records.shown(related), has_limit = run and next(run.limits) and true,
+        script_started_at = run and run.script_started_at }
 end
 
 ---@param tx Tx

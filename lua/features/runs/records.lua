@@ -27,6 +27,8 @@ local HEAD = { "token", "writes", "rejected", "money", "time", "writes_max", "mo
 ---@field work string[] Hashes of the script and its arguments. Runs that share one do the same work.
 ---@field names? string[] Hashes of the script alone. Runs that share one have the same script.
 ---@field started_at integer
+---@field script_started_at? integer When the script of its first attempt began to read.
+---@field guards_starts? boolean Its script refuses to start while this run is interrupted.
 ---@field due_at? integer When the timed work next looks at it.
 ---@field outcome "unfinished"|"failed"|"finished"
 ---@field job? { queue: string, id: string } The scheduled job whose attempts make it.

@@ -17,6 +17,17 @@ local M = {}
 ---@return integer
 function M.roll_call(tx) return tx:get(stored.roll_call.key) or 0 end
 
+--- Returns whether a run is known to be interrupted, and makes its script refuse to start.
+---@param tx Tx
+---@param run RunRecord
+---@return boolean
+function M.blocks_starts(tx, run)
+    if not run.guards_starts or run.outcome == "finished" or run.replaced_by or run.is_set_aside then return false end
+    local is_silent = run.answered ~= nil and run.answered < M.roll_call(tx)
+    if run.outcome ~= "failed" and not is_silent then return false end
+    return records.has_work_done(tx, run)
+end
+
 ---@param tx Tx
 ---@param details { work?: string[], names?: string[], roll_call?: integer }
 ---@return RunSurvey

@@ -15,6 +15,8 @@ object("Run", "A run of a client script that writes, or of a scheduled job.", {
     { "started_at", "time", "When it began to write." },
     { "active_at", "time", "When it last wrote, or ended." },
     { "resumed_by?", "string", "The user who last resumed it." },
+    { "blocks_starts?", "boolean",
+        "In `runs`, whether it is known to be interrupted, so that its script refuses to start." },
 })
 
 object("RunRecorded", "The state of a run after a change.", {
@@ -24,6 +26,7 @@ object("RunRecorded", "The state of a run after a change.", {
     { "related?", "Run", "A failed run of the same script with other arguments." },
     { "has_limit?", "boolean", "Whether an option has given the run a limit." },
     { "survey?", "any", "The other runs of the same script." },
+    { "script_started_at?", "time", "The run's `script.started_at`." },
 })
 
 object("RunProgress", "A page of what a run has done.", {

@@ -3,12 +3,13 @@
 local contains = require("base.collections").contains
 local declared = require "base.console_declarations"
 local only_reads = require "node.scripts.only_reads"
+local pipeline = require "node.scripts.pipeline"
 local reject = require("base.errors").reject
 local request_words = require "base.request_words"
 
 local M = {}
 
-local is_on ---@type boolean? It is nil until the host's functions have been replaced.
+local is_on ---@type boolean? It is nil until the stage is in use.
 
 local function refuse(name, works_in_scratch)
     reject("NOPERM", ("this session is read-only, so `%s` was not run"):format(name),
@@ -35,26 +36,30 @@ local function reads_as_dry_run(host, definition, words)
     return only_reads(host, definition, { words[1], "--dry-run", table.unpack(words, 2) })
 end
 
+--- Returns the words to send, or refuses the command.
+local function allowed(host, words)
+    local definition = is_on and host.define(words[1])
+    if not definition then return words end
+    for i = 1, #words do words[i] = tostring(words[i]) end
+    if only_reads(host, definition, words) then return words end
+    if not reads_as_dry_run(host, definition, words) then refuse_command(definition, words) end
+    return { words[1], "--dry-run", table.unpack(words, 2) }
+end
+
 local function guard(host)
-    for _, name in ipairs { "call", "ask" } do
-        local send = host[name]
-        host[name] = function(...)
-            local definition = is_on and host.define((...))
-            if not definition then return send(...) end
-            local words = table.pack(...)
-            for i = 1, words.n do words[i] = tostring(words[i]) end
-            if only_reads(host, definition, words) then return send(...) end
-            if not reads_as_dry_run(host, definition, words) then refuse_command(definition, words) end
-            return send(words[1], "--dry-run", select(2, ...))
-        end
+    local stage, later = {}, nil
+    function stage.send(commands)
+        for i, words in ipairs(commands) do commands[i] = allowed(host, words) end
+        return later.send(commands)
     end
+    function stage.ask(...) return later.ask(table.unpack(allowed(host, { ... }))) end
     for _, name in ipairs { "http", "mail", "append" } do
-        local act = host[name]
-        host[name] = function(...)
+        stage[name] = function(...)
             if is_on and not (name == "http" and ... == "GET") then refuse(name) end
-            return act(...)
+            return later[name](...)
         end
     end
+    later = pipeline.use(host, "read_only", stage)
 end
 
 --- Switches the mode, and confirms that to the client, because a node before 0.8.0 takes the request for a comment.

@@ -1,5 +1,6 @@
 --- Lets a console confirm the writes of a Lua statement (the frame `confirm` in docs/reference/resp.md).
 local globals = require "node.scripts.globals"
+local pipeline = require "node.scripts.pipeline"
 local reject = require("base.errors").reject
 local request_words = require "base.request_words"
 local selectors = require "node.scripts.selectors"
@@ -23,17 +24,14 @@ local function note_nil(text)
     if not statement.seen[text] then statement.seen[text], statement.widened = true, text end
 end
 
---- Passes on the results of a write. The statement may drop a rejection, so the console hears of it too.
+--- The statement may drop the rejection of a write, so the console hears of it too.
 ---@param line ConsoleLine
-local function reported(line, command, ...)
-    local response, message, code = ...
-    if response == nil and code and statement.rejections < REJECTIONS_MAX then
-        statement.rejections = statement.rejections + 1
-        local more = statement.rejections == REJECTIONS_MAX and " (further rejections are not shown)" or ""
-        line.ask_client("confirm", json.encode { command = command, writes = false, undefined = json.list(),
-            rejected = ("%s %s%s"):format(code, utf8.len(message) and message or "", more) })
-    end
-    return ...
+local function report(line, command, outcome)
+    if not outcome.code or statement.rejections == REJECTIONS_MAX then return end
+    statement.rejections = statement.rejections + 1
+    local more = statement.rejections == REJECTIONS_MAX and " (further rejections are not shown)" or ""
+    line.ask_client("confirm", json.encode { command = command, writes = false, undefined = json.list(),
+        rejected = ("%s %s%s"):format(outcome.code, utf8.len(outcome.message) and outcome.message or "", more) })
 end
 
 --- Returns whether the command is a write.
@@ -62,12 +60,14 @@ end
 ---@param host table
 function M.start(line, host)
     if not statement then
-        local call = host.call
-        function host.call(...)
-            -- The session's scripts share the host.
-            if line.needs_confirmation() and check(line, host, { ... }) then return reported(line, (...), call(...)) end
-            return call(...)
-        end
+        local later
+        later = pipeline.use(host, "confirmation", { send = function(commands)
+            -- The session's scripts share the host. Only they have batches.
+            local is_write = line.needs_confirmation() and check(line, host, commands[1])
+            local outcomes = later.send(commands)
+            if is_write then report(line, commands[1][1], outcomes[1]) end
+            return outcomes
+        end })
         globals.on_undefined, selectors.on_nil = note_undefined, note_nil
     end
     statement = { unreported = {}, seen = {}, rejections = 0 }

@@ -13,13 +13,12 @@
 ---@field options RunOptions This file sets it.
 ---@field input? string A digest of the input that the script has read (runs/input.lua).
 ---@field is_extended? boolean Whether the client understands the extended frames. This file sets it.
---- The second result is the `in_dry_run` of a built-in node command.
----@field command_kind fun(name: string): "read"|"write"|"built-in"|"custom"|nil, string?
 ---@field copy_state function
 ---@field copy_call function
 ---@field copy_batch function
 ---@field copy_describe function
----@field try_writes fun(writes: string[][]): table[] In a dry run, it runs a batch on the copy. dry_run.lua sets it.
+---@field check_access fun(name: string): true?, string?, string?, string?
+---@field seed_random fun(seed: string)
 ---@field journal RunJournal runs/calls.lua sets it.
 ---@field job? { queue: string, id: string } A scheduled job has only this, `host`, `source` and `options`.
 ---@field send_batch function
@@ -27,23 +26,25 @@
 
 local KEEP_FRAME = "local _KEEP_FRAME <close> = nil; " -- As in src/script/tasks/script_session.c.
 
-local plain_call ---@type function? The function host.call, before the first script of this VM has replaced it.
-
 --- Sets up the script's `require` function and its dry-run mode, and then runs the script by calling run(chunk).
 ---@param context ClientScriptContext
 return function(context, run, chunk)
     local checked = require("node.scripts.modules").install { files = context.modules, script = context.globals.arg[0],
         source = KEEP_FRAME .. context.source:gsub("^#![^\n]*", ""), globals = context.globals, chunks = context.chunks,
         own = { ["usher.script"] = function() return require "node.scripts.tools"(context) end } }
-    context.command_kind = context.host.command_kind
     context.is_extended = context.host.extended and context.host.extended()
     require("node.scripts.version").begin_script()
-    context.options, plain_call = json.decode(context.modules["run.json"] or "{}"), plain_call or context.host.call
+    context.options = json.decode(context.modules["run.json"] or "{}")
+    if context.options.seed then
+        context.seed_random(context.options.seed)
+        require "node.scripts.random_bytes"()
+    end
+    local call_copy
     if context.dry_run then
         local begin_dry_run = require "node.scripts.dry_run" ---@type any Features have modules with the same ending.
-        plain_call = begin_dry_run(context)
+        call_copy = begin_dry_run(context)
     elseif context.is_extended then
-        require("node.scripts.write_count").start(context)
+        require("node.scripts.write_count").start(context.host)
     end
-    return require("node.scripts.runs.calls").run(context, plain_call, run, checked or chunk)
+    return require("node.scripts.runs.calls").run(context, call_copy, run, checked or chunk)
 end

@@ -1,10 +1,11 @@
---- Sets up the Lua VM of a client script for a dry run. Transaction commands then run on a copy of the state. Other
---- actions with side effects, such as HTTP requests and mails, are skipped and listed in the output.
+--- The last stage of a dry run's pipeline. Transaction commands run on a copy of the state. Other actions with side
+--- effects, such as HTTP requests and mails, are skipped and listed in the output.
 local Run = require "node.scripts.runs.run"
 local any_next = require("base.codecs").any_next
 local calls = require "node.scripts.runs.calls"
 local money = require "usher.money"
 local must = require("base.errors").must
+local pipeline = require "node.scripts.pipeline"
 local settlement_text = require "node.settlement_text"
 local shell_word = require "base.shell_word"
 local sorted_keys = require("base.collections").sorted_keys
@@ -13,16 +14,12 @@ local COLUMNS = '["action","command","changes","money","jobs"]'
 local WORD_CHARACTERS_MAX = 200
 local NO_JOBS = {}
 
---- What a command has done in the copy. A rejected command of a batch has only the last three fields.
----@class CopyOutcome
----@field response any
+--- What a command has done in the copy. A rejection has none of these fields.
+---@class CopyOutcome: CommandOutcome
 ---@field changes? string The changed seats. It is present if the command has written anything.
 ---@field amounts? table<string, integer>
 ---@field lines? string See `copy_describe`.
 ---@field waiting? table<string, integer> How many jobs then wait in each queue.
----@field message? string
----@field code? string
----@field hint? string
 
 --- Returns true if no word needs quotes or is too long. Most commands are such, and one search is quicker than many.
 local function are_plain(words)
@@ -95,7 +92,7 @@ end
 ---@return function call Runs a command on the copy without listing it.
 return function(context)
     local host, copy = context.host, copy_state(context)
-    local call_node, added_jobs = host.call, job_counter(context, copy)
+    local stage, later, added_jobs = {}, nil, job_counter(context, copy)
 
     local preview = context.options.preview and require "node.scripts.preview"
     local prepare, report
@@ -119,10 +116,8 @@ return function(context)
         if any_next(sums) then host.emit("amounts", json.encode(sums), "") end
         has_columns, sums = false, {}
     end
-    local function skip(name, ...)
-        measure { ["untried " .. (host.define(name) or { name = name }).name] = 1 }
-        local words = { name, ... }
-        for i = 2, select("#", name, ...) do words[i] = tostring(words[i]) end
+    local function skip(words)
+        measure { ["untried " .. (host.define(words[1]) or { name = words[1] }).name] = 1 }
         list({ action = "skip", changes = "" }, words)
         end_listing()
     end
@@ -131,70 +126,71 @@ return function(context)
         if not (outcome.changes or preview and outcome.amounts) then return end
         list({ action = "write", changes = outcome.changes, jobs = added_jobs(outcome) }, words, outcome, is_last)
     end
-    local function list_rejection(message, code, hint, words)
+    local function list_rejection(outcome, words)
+        local message, code, hint = outcome.message, outcome.code, outcome.hint
         if Run.is_stop(message) then return end
         measure { [("rejected %s (%s)"):format(words[1], code)] = 1 }
         local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
         list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, words)
     end
 
-    function host.call(name, ...)
-        local kind, treatment = context.command_kind(name)
-        if treatment == "run" then return call_node(name, ...) end
-        if treatment then return require(treatment)((name:lower():gsub("^usher:", "")), ...) end
-        if kind == "built-in" or kind == "custom" then
-            if calls.only_reads(name, ...) then return call_node(name, ...) end
-            skip(name, ...)
-            if preview then host.emit("skipped", name, "") end
-            return { dry_run = true }
-        end
-        if prepare then prepare { { name } } end
-        local outcome, message, code, hint = context.copy_call(copy, name, ...)
-        if outcome then
-            list_success(outcome, { name, ... }, true)
-            end_listing()
-            return outcome.response
-        end
-        if kind ~= "read" then list_rejection(message, code, hint, { name, ... }) end
-        end_listing()
-        return nil, message, code, hint
+    local function run_on_copy(commands)
+        if prepare then prepare(commands) end
+        if commands.batch then return must(context.copy_batch(copy, commands)) end
+        local outcome, message, code, hint = context.copy_call(copy, table.unpack(commands[1]))
+        return { outcome or { message = message, code = code, hint = hint } }
     end
-
-    function context.try_writes(writes)
-        if not writes[1] then return {} end
-        if prepare then prepare(writes) end
-        local outcomes = must(context.copy_batch(copy, writes))
+    local function listed(commands, outcomes)
         local last_of = {}
-        for i, outcome in ipairs(outcomes) do
-            if outcome.amounts then last_of[writes[i][1]] = i end
+        for i = 1, #outcomes do
+            if outcomes[i].amounts then last_of[commands[i][1]] = i end
         end
-        for i, outcome in ipairs(outcomes) do
-            local words = writes[i]
-            if outcome.code then
-                list_rejection(outcome.message, outcome.code, outcome.hint, words)
-            else
-                list_success(outcome, words, last_of[words[1]] == i)
+        for i = 1, #outcomes do
+            local words, outcome = commands[i], outcomes[i]
+            if not outcome.code then
+                list_success(outcome, words, not commands.batch or last_of[words[1]] == i)
+            elseif commands.kind ~= "read" then
+                list_rejection(outcome, words)
             end
         end
         end_listing()
         return outcomes
     end
 
-    function host.http(method, url)
-        skip("http", method, url)
+    function stage.send(commands)
+        local words, treatment = commands[1], commands.in_dry_run
+        if commands.kind ~= "built-in" and commands.kind ~= "custom" then
+            return listed(commands, run_on_copy(commands))
+        end
+        if treatment == "run" or not treatment and calls.only_reads(words) then return later.send(commands) end
+        local permission = pipeline.outcome_of(context.check_access(words[1]))
+        if permission.code then return listed(commands, { permission }) end
+        if treatment then
+            local name = words[1]:lower():gsub("^usher:", "")
+            return { pipeline.outcome_of(require(treatment)(name, table.unpack(words, 2))) }
+        end
+        skip(words)
+        if preview then host.emit("skipped", words[1], "") end
+        return { { response = { dry_run = true } } }
+    end
+
+    function stage.http(method, url)
+        if not (preview and method == "GET") then skip { "http", method, url } end
+        if preview then return preview.response_of(host, url) end
         return 200, "", ""
     end
 
-    function host.mail(_, _, _, _, ...)
-        skip("mail", ...)
+    function stage.mail(_, _, _, _, ...)
+        skip { "mail", ... }
         return true
     end
 
-    function host.append(file, text)
-        skip("append", file, text)
+    function stage.append(file, text)
+        skip { "append", tostring(file), tostring(text) }
         return true
     end
 
+    later = pipeline.use(host, "dry_run", stage)
     if preview then preview.silence(host) end
     return function(...)
         local outcome, message, code, hint = context.copy_call(copy, ...)

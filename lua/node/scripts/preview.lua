@@ -79,8 +79,11 @@ local function count_jobs(host, text)
     host.emit("amounts", json.encode(jobs), "")
 end
 
---- The preview makes no request, so whatever follows from a response is a guess.
-local function response_of(host, url)
+--- Stands for an HTTP response. The preview makes no request, so whatever follows from a response is a guess.
+---@param host table
+---@param url string
+---@return table
+function M.response_of(host, url)
     return setmetatable({}, { __index = function(_, field)
         host.emit("doubt", "the script uses the response of " .. url:match "^[^?]*", "")
         if field ~= "status" then host.exit(1) end
@@ -88,19 +91,15 @@ local function response_of(host, url)
     end })
 end
 
---- Silences the host and skips its pauses. Call it after the dry run has replaced the host's functions.
+--- Silences the host and skips its pauses.
 ---@param host table
 function M.silence(host)
-    local skip_http, now, sleep, skipped_ms = host.http, host.now, host.sleep, 0
+    local now, sleep, skipped_ms = host.now, host.sleep, 0
     function host.log() end
     function host.now() return now() + skipped_ms end
     function host.sleep(ms)
         skipped_ms = skipped_ms + ms
         return sleep(0)
-    end
-    function host.http(method, url, ...)
-        if method ~= "GET" then skip_http(method, url, ...) end
-        return response_of(host, url)
     end
 end
 

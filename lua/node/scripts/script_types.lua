@@ -404,7 +404,7 @@ json = nil
 
 --- Loads a built-in module, a file in the script's folder, or a module of its
 --- [libraries](../program/lua.md#share-libraries). A client script also has `usher.script` (see `ScriptModule`), and a
---- scheduled job has its `units` and `limit`.
+--- scheduled job has its `units`, `limit` and `started_at`.
 ---
 ---     print(require("usher.money").decimal(1250, "EUR"))
 ---@param name string `cjson` or `cjson.safe`, which have the interface of lua-cjson 2.1.0, or one of the
@@ -477,6 +477,8 @@ function ScriptFileHandle:close() end
 --- The module `usher.script`.
 ---@class ScriptModule
 ---@field dry_run boolean Whether the script was started with `usher run --dry-run`. It is false in a preview.
+---@field started_at integer When the run started, in milliseconds since 1970. Unlike `now()`, it is the same in the
+--- preview and in every attempt.
 ---@field stdin ScriptFileHandle The standard input of `usher run`. It is empty for the console's `run`.
 ---@field stdout ScriptFileHandle The standard output, to which `print` writes too.
 ---@field stderr ScriptFileHandle The standard error.

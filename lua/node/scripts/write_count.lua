@@ -1,6 +1,7 @@
 --- Tells a script's client how many writes the script has made (the frame `writes` in docs/reference/resp.md). A frame
 --- also precedes each write, so that the client knows of it even if this node dies.
 local Run = require "node.scripts.runs.run"
+local pipeline = require "node.scripts.pipeline"
 
 local M = {}
 
@@ -14,73 +15,53 @@ local M = {}
 ---@field node_command? string The last node command that may have written.
 ---@field at_limit? boolean Whether the run has stopped at a limit on its writes or money, or at what was approved.
 
----@type WriteCount?
+---@type WriteCount
 local count
-local emit
+local later
 
-function M.report()
-    if count then emit("writes", json.encode(count)) end
-end
+local function report() later.emit("writes", json.encode(count)) end
 
---- Announces writes that are about to be sent.
----@param writes integer
-function M.sending(writes)
-    if not count then return end
-    count.open = count.open + writes
-    M.report()
-end
-
---- Counts the outcome of an announced write.
----@param name string
----@param response any
----@param code? string
----@param message? string
-function M.finished(name, response, code, message)
-    if not count or code == "UNKNOWN" then return end
+local function add(name, outcome)
+    if outcome.code == "UNKNOWN" then return end
     count.open = count.open - 1
-    if code and not Run.is_stop(message) then
+    if outcome.code and not Run.is_stop(outcome.message) then
         count.rejected = (count.rejected or 0) + 1
-        count.rejection = count.rejection or ("`%s`: %s %s"):format(name, code, Run.as_utf8(message))
+        count.rejection = count.rejection or ("`%s`: %s %s"):format(name, outcome.code, Run.as_utf8(outcome.message))
     end
-    local fields = type(response) == "table" and response or {}
-    if code or rawget(fields, "dry_run") then return end
+    local fields = type(outcome.response) == "table" and outcome.response or {}
+    if outcome.code or rawget(fields, "dry_run") then return end
     local order = rawget(fields, "order")
     count.made, count.last, count.order = count.made + 1, name, type(order) == "string" and order or nil
 end
 
-function M.reach_limit()
-    if count then count.at_limit = true end
-    M.report()
-end
-
-local function reported(name, ...)
-    local response, message, code = ...
-    M.finished(name, response, response == nil and code or nil, message)
-    M.report()
-    return ...
-end
-
-local function count_calls(context)
-    local call = context.host.call
-    function context.host.call(name, ...)
-        local kind, in_dry_run = context.command_kind(name)
-        if kind == "write" then
-            M.sending(1)
-            return reported(name, call(name, ...))
-        elseif count and kind and kind ~= "read" and in_dry_run ~= "run" then
-            count.node_command = name
-            M.report()
+---@param commands ScriptCommands
+local function send(commands)
+    if commands.kind ~= "write" then
+        if commands.kind and commands.kind ~= "read" and commands.in_dry_run ~= "run" then
+            count.node_command = commands[1][1]
+            report()
         end
-        return call(name, ...)
+        return later.send(commands)
     end
+    count.open = count.open + #commands
+    report()
+    local outcomes = later.send(commands)
+    for i = 1, #outcomes do add(commands[i][1], outcomes[i]) end
+    report()
+    return outcomes
+end
+
+function M.reach_limit()
+    if not count then return end
+    count.at_limit = true
+    report()
 end
 
 --- Starts to count for a script. The scripts of one console share this module.
----@param context ClientScriptContext
-function M.start(context)
-    if not emit then count_calls(context) end
-    count, emit = { made = 0, open = 0 }, context.host.emit
-    M.report()
+---@param host table
+function M.start(host)
+    count, later = { made = 0, open = 0 }, pipeline.use(host, "count", { send = send })
+    report()
 end
 
 return M

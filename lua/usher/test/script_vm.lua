@@ -59,15 +59,6 @@ local function unless_raised(result, message, code, ...)
     return result, message, code, ...
 end
 
---- Takes the bytes of `crypto.random` from `math.random`, which is repeatable in a spec.
-local function repeat_random_bytes()
-    local crypto = require("base.codecs").crypto
-    local random = crypto.random
-    function crypto.random(count)
-        return (random(count):gsub(".", function() return string.char(math.random(0, 255)) end))
-    end
-end
-
 ---@param runtime table The module node.scripts.runtime.
 ---@param host table Its `host`, with the field `spec`.
 return function(runtime, host)
@@ -76,7 +67,7 @@ return function(runtime, host)
     local mail, node_command, script = runtime.mail, runtime.node_command, runtime.script
     local mail_fields
 
-    repeat_random_bytes()
+    require "node.scripts.random_bytes"()
     runtime.usher = with_fakes(runtime.usher, spec)
     function host.log(level, text)
         spec.printed(text .. "\n")

@@ -17,7 +17,7 @@ describe("a script for 0.8", function()
     local events = 0
 
     local function address(node) return ({ c:addresses():match "(.*),(.*),(.*)" })[node] end
-    local function env(node) return { USHER_ADDR = address(node or 1) } end
+    local function env(node) return { USHER_ADDR = address(node or 1), XDG_STATE_HOME = uv.cwd() .. "/" .. c.dir } end
     local function save(text) files.write(path, 'usher "0.8" local script = require "usher.script"\n' .. text) end
     local function words(...) return { cluster.usher, "run", path, event, ... } end
     local function run(expected, ...)
@@ -251,6 +251,37 @@ describe("a script for 0.8", function()
         files.write(path .. ".go", "")
         answer("y", 0)
         assert.equal(5, #prices())
+    end)
+
+    it("shares its files, its start and new random numbers with its preview", function()
+        local text = [[local crypto = require "usher.crypto"
+            assert(#script.batch { { "set", "n", 1 } } == 0)
+            assert(usher.set { arg[1], table.concat({ script.started_at, math.random(1 << 40),
+                crypto.hex(crypto.random(4)), assert(script.open(arg[2])):read "l" }, "/") })]]
+        local drawn = {}
+        for _, version in ipairs { "0.8", "0.7" } do
+            files.write(path, ('usher "%s" local script = require "usher.script" %s'):format(version, text))
+            files.write(path .. ".txt", "old\n")
+            local screen = asked { cluster.usher, "run", "--review", path, event, path .. ".txt" }
+            files.write(path .. ".txt", "new\n")
+            answer("y", 0)
+            local value = c:must(1, "get", event, "--linearizable").value
+            drawn[version] = assert(value:match "^%d+/(.*)/old$", value)
+            if version == "0.8" then assert.matches(value, screen, 1, true) end
+        end
+        assert.not_equal(drawn["0.8"], drawn["0.7"])
+    end)
+
+    it("says at a terminal that it has made no write, unless it is a report", function()
+        local function screen_of(text)
+            save(text)
+            if t then t:close() end
+            t = terminal.start(words(), { dir = uv.cwd() .. "/" .. c.dir, env = env() })
+            t:wait "[ended 0]"
+            return t:screen()
+        end
+        assert.matches("made no write", screen_of 'print "start" if arg[2] then assert(usher.set { "n", 1 }) end')
+        assert.not_matches("write", screen_of "print(#usher.events())")
     end)
 
     it("shows a new debt, a repeated change, and an event's local start", function()

@@ -24,7 +24,8 @@ describe("a script's run", function()
     local c, path, event
     local events = 0
 
-    local function env() return { USHER_ADDR = c:addresses(), USHER_PASSWORD = "secret" } end
+    local function state() return ("%s/%s/state"):format(uv.cwd(), c.dir) end
+    local function env() return { USHER_ADDR = c:addresses(), USHER_PASSWORD = "secret", XDG_STATE_HOME = state() } end
     local function as(user, ...) return process.run({ cluster.usher, "--user", user, ... }, { env = env() }) end
     local function must(...)
         local status, out, err = as("ann", "-w", "json", ...)
@@ -89,12 +90,12 @@ describe("a script's run", function()
         save(CREDIT)
         stop_at(2)
         local err = run(1)
-        assert.matches("usher run --resume " .. id() .. " --user ann ", err, 1, true)
+        assert.matches(("with your --user: usher run --resume %s %s %s\n"):format(id(), path, event), err, 1, true)
         local row = newest()
         assert.same({ "ann", ("chore%d.lua %s"):format(events, event), 3, "failed" },
             { row.user, row.script, row.writes, row.outcome })
         stop_at(0)
-        assert.matches("run " .. id() .. " of [^\n]* not finished", (select(2, as("ann", "doctor", "--no-ping"))))
+        assert.matches("warn +run " .. id() .. " of [^\n]* not finished", (select(2, as("ann", "doctor", "--no-ping"))))
         assert.matches("^CONFLICT .*%-%-resume[^\n]*\n$", (run(1)))
         assert.equal(3, select(2, select(2, resume(0, "--dry-run")):gsub("goodwill", "")))
         assert.matches("another script or other arguments", (select(3, as("bob", "run", "--resume", id(), path, "x"))))
@@ -309,6 +310,57 @@ describe("a script's run", function()
         save('script.arguments { args = { { "e", "string" } }, options = { { "loud", "bool" } } } ' .. text, "0.8")
         assert.same({ 0, "", "" }, { as("ann", "run", path, "--max-writes", "1", event, "--loud", "--yes") })
         assert.equal(4, #prices())
+    end)
+
+    it("needs only its ID to be resumed on the machine that started it", function()
+        local function resume_elsewhere(input, ...)
+            local status, _, err = process.run({ cluster.usher, "run", "--resume", id(), ... },
+                { cwd = "/", input = input, env = { USHER_PASSWORD = "secret", XDG_STATE_HOME = state() } })
+            return status, err
+        end
+        local function kept()
+            return process.run { "sh", "-c", ("ls %s/usher/runs/%s-*"):format(state(), id()) } == 0
+        end
+        save([[local out, reason = assert(script.open(arg[2], "a")), script.stdin:read() .. arg[3]
+            for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
+                assert(usher.goodwill { order.id, 100, reason = reason })
+                out:write(reason, "\n")
+            end]], "0.8")
+        assert.equal(1, (process.run({ cluster.usher, "run", "--user", "ann", "--max-writes=1", path:match "[^/]*$",
+            event, "bank.csv", "--", "--Ann Lee" }, { cwd = c.dir, input = "for\n", env = env() })))
+        assert.is_true(kept())
+        assert.equal(tonumber("700", 8), uv.fs_stat(state() .. "/usher/runs").mode & 511)
+        assert.matches("has read standard input", select(2, resume_elsewhere("", "--max-writes=3")), 1, true)
+        assert.matches("usher run %-%-resume %d+ %-%-at %S+ %-%-review\n",
+            (select(2, resume_elsewhere("for\n", "--max-writes=2"))))
+        assert.equal(0, resume_elsewhere("for\n", "--max-writes=3"))
+        assert.same({ 900, 900, 900 }, prices())
+        assert.equal(("for--Ann Lee\n"):rep(3), require("spec.support.files").read(c.dir .. "/bank.csv"))
+        assert.is_false(kept())
+        assert.matches("^NOTFOUND .*add the script", (select(2, resume_elsewhere "")))
+    end)
+
+    it("is forgotten by its machine after a week", function()
+        save(CREDIT)
+        stop_at(2)
+        run(1)
+        stop_at(0)
+        assert.equal(0, (process.run { "sh", "-c", ("touch -d '8 days ago' %s/usher/runs/*"):format(state()) }))
+        assert.matches("^NOTFOUND", (select(3, as("ann", "run", "--resume", id()))))
+        assert.is_nil(uv.fs_scandir_next(uv.fs_scandir(state() .. "/usher/runs")))
+    end)
+
+    it("passes a word after -- to script.arguments as an argument, unless that declares it", function()
+        save([[local given = script.arguments { args = { { "text", "string" } }, options = { { "review", "bool" } } }
+            print(given.text, given.review)]], "0.8")
+        assert.same({ 0, "--x\ttrue\n", "" }, { as("ann", "run", path, "--", "--x", "--review") })
+    end)
+
+    it("rejects in a dry run what the user may not run", function()
+        save 'print(select(3, usher.snapshot())) print(select(3, usher.deploy_policy "return policy {}"))'
+        local _, out = as("bob", "run", "--dry-run", path)
+        assert.equal(2, select(2, ("\n" .. out):gsub("\nNOPERM", "")), out)
+        assert.not_matches("NOPERM", (select(2, as("ann", "run", "--dry-run", path))))
     end)
 
     it("keeps the lines of its output file when it is resumed", function()

@@ -19,11 +19,13 @@ describe("a script's run", function()
     end
 
     it("does each key once, and stores no personal argument", function()
-        local result = run(BOOK, "1", "--name=Ann Lee", "ann@example.org")
+        local result = run(BOOK, "1", "--name=Ann Lee", "ann@example.org", "2099-01-05", "--to=2099-01-05T20:00Z",
+            "2099-01-05-ann")
         assert.same({ status = 0, output = "" }, result)
         assert.matches("skipped 1 .* A1", result.stderr)
         local row = house:grants("runs")[1]
-        assert.same({ 2, "finished", " 1 --name=? ?" }, { row.writes, row.outcome, row.script:match " .*" })
+        assert.same({ 2, "finished", " 1 --name=? ? 2099-01-05 --to=2099-01-05T20:00Z ?" },
+            { row.writes, row.outcome, row.script:match " .*" })
         assert.same({}, house:grants("run-progress 1 note").values)
     end)
 
@@ -55,6 +57,67 @@ describe("a script's run", function()
         local texts = { log = first.files.log, report = "old\n" }
         assert.same({ log = ("ok\n"):rep(4), report = "done\n" },
             run(code, "log", "report", { resume = first.id, files = texts }).files)
+    end)
+
+    it("repeats no output of a finished unit, however the next one stops it", function()
+        for _, stop in ipairs { "", "assert(n ~= 3 or late)", "if n == 3 and not late then exit(1) end" } do
+            open()
+            local code = ([[local out, late = assert(script.open(arg[1], "a")), usher.get "late"
+                for n in script.units("set", { 1, 2, 3, 4 }) do
+                    %s
+                    assert(usher.set { "n", n }) out:write(n, "\n") print(n) script.stderr:write("unit ", n, "\n")
+                end]]):format(stop)
+            local first = run(code, "log", { max_writes = 2 })
+            house:grants "set late 1"
+            local second = run(code, "log", { resume = first.id, files = first.files })
+            assert.same({ "1\n2\n", "3\n4\n", "1\n2\n3\n4\n" }, { first.output, second.output, second.files.log })
+            assert.not_matches("unit 2", second.stderr)
+        end
+    end)
+
+    it("has the same start in every attempt", function()
+        local code = [[print(script.started_at, now() - script.started_at) sleep(60)
+            for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end]]
+        local first = run(code, { max_writes = 1 })
+        house:pass "1h"
+        local second = run(code, { resume = first.id })
+        assert.same({ 0, first.output:match "^(%d+)\t0\n" }, { second.status, second.output:match "^(%d+)\t3660000\n" })
+    end)
+
+    it("blocks starts while it has failed, unless it is repeatable or set aside", function()
+        local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
+        local function blocks(id) return house:grants("runs " .. id)[1].blocks_starts end
+        local function interrupted(text, ...)
+            local id = run(text, ...).id
+            house:grants [[record-run roll-call '{"token":1}']]
+            return id
+        end
+        local first = interrupted(code, "first", { max_writes = 1 })
+        assert.is_true(blocks(first))
+        run(code, "second", { again = true })
+        assert.is_nil(blocks(first))
+        assert.is_nil(blocks(interrupted("script.repeatable() " .. code, "third", { max_writes = 1 })))
+    end)
+
+    it("is closed to staff, like every internal command that declares no role", function()
+        local manager = house:as { staff_role = "manager" }
+        manager:refuses("run-progress 1 note", { code = "NOPERM" })
+        manager:refuses("record-run mark", { code = "NOPERM" })
+        manager:grants "cancel-orders 1"
+    end)
+
+    it("takes no declared option as a value, and no other word after -- as an option", function()
+        local code = [[local given = script.arguments { args = { { "text", "string", optional = true } },
+                options = { { "reason", "string" }, { "unpaid-only", "bool" } } }
+            print(given.text, given.reason, given.unpaid_only)]]
+        assert.matches("needs a value, but the option", run(code, "--reason", "--unpaid-only").message)
+        assert.equal("nil\t--unpaid-only\tnil\n", run(code, "--reason=--unpaid-only").output)
+        assert.equal("-5\t\ttrue\n", run(code, "--reason", "", "--unpaid-only", "-5").output)
+        assert.equal("--x\tnil\tnil\n", run(code, "--", "--x").output)
+        for word, message in pairs { ["--x"] = "no option", ["--reason"] = "needs a value",
+            ["--unpaid-only=1"] = "takes no value" } do
+            assert.matches(message, run(code, word).message)
+        end
     end)
 
     it("stops a start with other arguments until it is finished", function()

@@ -3,6 +3,9 @@
  * run. */
 #include "script/library/client_script.h"
 
+#include "base/hash.h"
+#include "command/command.h"
+#include "command/permission.h"
 #include "policy/policy.h"
 #include "sandbox/chunks.h"
 #include "script/answers.h"
@@ -46,6 +49,38 @@ int scripts_ask_client(lua_State *L)
     return await_yield(L, a, push_answer);
 }
 
+/* Implements check_access(name), which returns true if the script's user may run the command, and
+ * otherwise nil, message, code, hint. */
+static int check_access(lua_State *L)
+{
+    struct task *t = task_current(L);
+    const struct command_def *def =
+        registry_find(t->vm->scripts->registry, span_of(luaL_checkstring(L, 1)));
+    struct error e;
+    if (def == NULL || user_check_command(&t->user, def, &e) == 0) {
+        lua_pushboolean(L, true);
+        return 1;
+    }
+    lua_pushnil(L);
+    lua_pushstring(L, e.message);
+    lua_pushstring(L, error_wire(e.code));
+    lua_pushstring(L, e.hint[0] != 0 ? e.hint : NULL);
+    return 4;
+}
+
+/* Implements seed_random(seed), after which the task's math.random follows from the 32 hex digits
+ * of `seed`. */
+static int seed_random(lua_State *L)
+{
+    struct task *t = task_current(L);
+    size_t len;
+    const char *text = luaL_checklstring(L, 1, &len);
+    luaL_argcheck(L, len == 32, 1, "expected 32 hex digits");
+    random_init(&t->random, (const uint64_t[2]){ hash64(text, 16), hash64(text + 16, 16) });
+    t->is_seeded = true;
+    return 0;
+}
+
 /* Inserts a preparation step before a client's script runs. The task was set up to call run(chunk,
  * ...). It now calls prepare(context, run, chunk, ...), where `prepare` is the function in
  * lua/node/scripts/client_script.lua that sets up the modules and the dry run. Runs in protected
@@ -58,6 +93,8 @@ static int insert_preparation(lua_State *L)
                                           { "copy_describe", dry_run_describe },
                                           { "ask_client", scripts_ask_client },
                                           { "copy_batch", dry_run_batch },
+                                          { "check_access", check_access },
+                                          { "seed_random", seed_random },
                                           { NULL, NULL } };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;

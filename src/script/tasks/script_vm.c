@@ -32,7 +32,11 @@ struct vm *script_vm(lua_State *L)
 static int random_word(lua_State *L, uint64_t *out)
 {
     struct scripts *s = script_vm(L)->scripts;
-    s->env->ops->random(s->env, out, sizeof *out);
+    if (s->running != NULL && s->running->co == L && s->running->is_seeded) {
+        *out = random_u64(&s->running->random);
+    } else {
+        s->env->ops->random(s->env, out, sizeof *out);
+    }
     return 0;
 }
 

@@ -22,6 +22,7 @@
 #include <lua.h>
 
 #include "command/request.h"
+#include "sandbox/random.h"
 #include "script/tasks/await.h"
 #include "script/tasks/script_vm.h"
 
@@ -55,6 +56,8 @@ struct task {
     bool resumed, throttled;
     bool is_job; /* No client waits for it, so it gives way to writes. */
     bool has_mailed;
+    bool is_seeded; /* Whether `random` is the source of its math.random. */
+    struct random random;
     int exit_status;
     /* The error that kept the task from starting. It is valid only if `failed_early` is set. */
     struct error early;

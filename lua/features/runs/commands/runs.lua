@@ -11,7 +11,10 @@ local function list(tx, req)
     end
     local records, rows = require "features.runs.records", {}
     local runs = req.run and { records.need(tx, req.run) } or records.list(tx, req.after, req.limit + 1)
-    for i = 1, math.min(#runs, req.limit) do rows[i] = records.shown(runs[i]) end
+    for i = 1, math.min(#runs, req.limit) do
+        rows[i] = records.shown(runs[i])
+        rows[i].blocks_starts = require("features.runs.survey").blocks_starts(tx, runs[i]) or nil
+    end
     local has_more = #runs > req.limit
     return helpers.list(rows, has_more, has_more and ("runs --limit %d --after %d"):format(req.limit, rows[#rows].run))
 end
@@ -32,7 +35,7 @@ return {
         summary = "List the recent runs of scripts",
         example = "runs --limit 5",
         description = [[Lists the runs of client scripts and scheduled jobs of the last week, newest first.
-            `usher run --resume RUN SCRIPT ARG...` finishes one that is unfinished or has failed.]],
+            `usher run --resume RUN` finishes one that is unfinished or has failed.]],
         args = { { "run", "int", optional = true, help = "only the run with this ID" } },
         options = {
             { "limit", "int", default = "20", help = "the number of runs in a page, at most 200" },

@@ -84,7 +84,7 @@ return function(run)
     local other = not options.again and survey.interrupted[1]
     if other and not can_ask then
         run:stop(("run %s; this start has changed nothing"):format(interruption(other)), "CONFLICT",
-            ("finish it with `usher run --resume %d ...` and its own arguments, or start in spite of it with --again; "
+            ("finish it with `usher run --resume %d`, or start in spite of it with --again; "
             .. "if starting again never does harm, call script.repeatable() before it writes"):format(other.run))
     elseif wants_preview and not (can_ask or options.yes) then
         run:stop("the script is about to write, and there is no terminal to ask at; nothing was changed", "CONFLICT",

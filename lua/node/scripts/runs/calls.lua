@@ -2,6 +2,7 @@
 --- half-done unit has seen.
 local Journal = require "node.scripts.runs.journal"
 local Run = require "node.scripts.runs.run"
+local pipeline = require "node.scripts.pipeline"
 local version = require "node.scripts.version"
 local write_count = require "node.scripts.write_count"
 
@@ -10,17 +11,13 @@ local M = {}
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true, NOSPACE = true }
 --- The node commands of these groups must also work in a cluster that cannot write.
 local UNRECORDED_GROUPS = { cluster = true, session = true, scripts = true }
+local OUTPUT_FRAMES = { out = true, value = true, lua = true, write = true }
 
-local host, send, command_kind
+local host, later
 
 --- The journal of each task that makes a run. A task that is killed cannot remove its own.
 ---@type table<integer, RunJournal>
 local journals = setmetatable({}, { __mode = "v" })
-
-local function results_of(saved)
-    if saved.code then return nil, saved.message, saved.code, saved.hint end
-    return saved.response
-end
 
 --- For each definition, the set of the options that take a value.
 local valued_options = setmetatable({}, { __mode = "k", __index = function(known, definition)
@@ -58,7 +55,8 @@ local function inspect(definition, words, is_brief)
 end
 
 --- A unit must not count as finished if one of its calls had no definite outcome.
-local function stop_if_fatal(journal, message, code, hint)
+local function stop_if_fatal(journal, outcome)
+    local message, code, hint = outcome.message, outcome.code, outcome.hint
     if code == "LIMIT" and Run.is_stop(message) then
         local run = journal.run
         if run.script_limits then hint = hint .. "; if that limit is script.limit, first raise it in the file" end
@@ -69,28 +67,25 @@ local function stop_if_fatal(journal, message, code, hint)
     if Run.is_stop(message) or journal.unit and TEMPORARY[code] then journal.run:stop(message, code, hint) end
 end
 
-local function after_write(journal, step, ...)
-    local response, message, code, hint = ...
-    if response ~= nil or not code then
+local function after_write(journal, step, outcome)
+    if not outcome.code then
         journal:saved()
         host.progress()
-    else
-        stop_if_fatal(journal, message, code, hint)
-        local rejection = { message = Run.as_utf8(message), code = code, hint = Run.as_utf8(hint) }
-        if step then journal:remember(step, json.encode(rejection)) end
+    elseif step then
+        journal:remember(step, json.encode { message = Run.as_utf8(outcome.message), code = outcome.code,
+            hint = Run.as_utf8(outcome.hint) })
     end
-    return ...
 end
 
---- Begins the run, and returns whether it is recorded. On failure, it returns nil and the error.
+--- Begins the run, and returns whether it is recorded. If it cannot begin, the second result is the outcome.
 local function begin(journal, definition)
     local run = journal.run
-    local ok, message, code, hint = run:begin()
-    if ok then return run.id ~= nil end
+    local outcome = pipeline.outcome_of(run:begin())
+    if not outcome.code then return run.id ~= nil end
     -- While the policy fails to load, the leader accepts only the commands that replace it.
     if definition.group == "policy" and not run:is_bounded() then return false end
-    stop_if_fatal(journal, message, code, hint)
-    return nil, message, code, hint
+    stop_if_fatal(journal, outcome)
+    return false, outcome
 end
 
 --- Nobody watches a job, so it must not get stuck on a time or an amount that differs in its next attempt. Returns a
@@ -104,37 +99,55 @@ local function subject_in_job(definition, words, subject)
     return subject, definition.name == "set" or positional[1] ~= nil and positional[1].argument.type == "order"
 end
 
-local function write(journal, name, ...)
-    local definition = host.define(name)
-    local subject, has_request = inspect(definition, { name, ... })
-    if not subject then return send(name, ...) end
-    local is_recorded, message, code, hint = begin(journal, definition)
-    if code then return nil, message, code, hint end
-    if not is_recorded then return send(name, ...) end
-    if has_request then journal:flush() end -- The leader ignores the tag of a request that it knows.
-    local is_once = false
-    if journal.run.context.job and not journal.unit then
-        subject, is_once = subject_in_job(definition, { name, ... }, subject)
+--- Sends the writes with their tags, except for those that an earlier attempt has made.
+---@param commands ScriptCommands
+local function write(journal, commands)
+    local run, batch = journal.run, commands.batch
+    local outcomes, tagged, places = {}, { kind = "write", batch = batch }, {}
+    local definition, is_recorded, step
+    if batch then run:must(run:begin()) end
+    for i = 1, #commands do
+        local words, tag, is_once = commands[i], nil, false
+        if i == 1 or words[1] ~= commands[i - 1][1] then definition = host.define(words[1]) end
+        local subject, has_request = inspect(definition, words, batch)
+        if subject and not is_recorded then
+            is_recorded, outcomes[i] = begin(journal, definition)
+            if not is_recorded then return outcomes[i] and outcomes or later.send(commands) end
+            -- The leader ignores the tag of a request that it knows, and a batch may take effect in any order.
+            if has_request or batch then journal:flush() end
+        end
+        if subject and run.context.job and not journal.unit then
+            subject, is_once = subject_in_job(definition, words, subject)
+        end
+        if subject then tag, step, outcomes[i] = journal:next_write(definition.name, subject, is_once) end
+        if not outcomes[i] then
+            places[#places + 1] = i
+            tagged[#places] = tag and { words[1], Run.OPTION, tag, table.unpack(words, 2) } or words
+        end
     end
-    local tag, step = journal:next_write(definition.name, subject, is_once)
-    if not tag then return results_of(step) end
-    return after_write(journal, step, send(name, Run.OPTION, tag, ...))
+    if not places[1] then return outcomes end
+    for n, outcome in ipairs(later.send(tagged)) do
+        if outcome.code and is_recorded then stop_if_fatal(journal, outcome) end
+        outcomes[places[n]] = outcome
+    end
+    if is_recorded and not batch then after_write(journal, step, outcomes[1]) end
+    return outcomes
 end
 
-local function read_in_unit(journal, name, ...)
-    local call, earlier = Run.hash(table.concat({ name, ... }, "\0")), journal.unit.earlier
+local function read_in_unit(journal, commands)
+    local name, call, earlier = commands[1][1], Run.hash(table.concat(commands[1], "\0")), journal.unit.earlier
     call = call .. journal:count(call)
     local saved = earlier and earlier.seen[call]
-    if saved then return results_of(saved) end
+    if saved then return saved end
     if saved == false then journal.run:note(("warning: the half-done unit reads `%s` anew"):format(name)) end
-    local response, message, code, hint = send(name, ...)
-    stop_if_fatal(journal, message, code, hint)
-    saved = { response = response, message = message, code = code, hint = hint }
+    local outcome = later.send(commands)[1]
+    stop_if_fatal(journal, outcome)
+    saved = pipeline.outcome_of(outcome.response, outcome.message, outcome.code, outcome.hint)
     local is_encoded, text = pcall(json.encode, saved)
     local may_keep = journal.run.context.job or host.define(name).access ~= "admin"
     local is_kept = is_encoded and may_keep and journal:remember(call, text)
     if not is_kept then journal:remember(call, "false") end
-    return results_of(saved)
+    return saved
 end
 
 --- Counts a call that a dry run skips against what the user has agreed to.
@@ -151,120 +164,98 @@ local function use_agreed(journal, name)
 end
 
 --- A dry run makes the steps of a node command in this task, but they are not the script's own writes.
-local function send_unobserved(journal, ...)
+local function send_unobserved(journal, commands)
     local task = host.task()
     local _ <close> = setmetatable({}, { __close = function() journals[task] = journal end })
     journals[task] = nil
-    return send(...)
+    return later.send(commands)[1]
 end
 
 --- A node command makes any number of writes, which inherit its tag. It is recorded like a unit. One that has steps
 --- for a dry run continues where it was interrupted.
-local function node_command(journal, kind, has_steps, name, ...)
-    local definition, run, unit = host.define(name), journal.run, journal.unit
-    local is_wanted = kind == "custom" or not UNRECORDED_GROUPS[definition.group]
-    local is_recorded, message, code, hint
-    if is_wanted then is_recorded, message, code, hint = begin(journal, definition) end
-    if code and run:is_bounded() then return nil, message, code, hint end
-    local call = unit and unit.id .. definition.name or Run.hash(table.concat({ definition.name, ... }, "\0"))
+local function node_command(journal, commands)
+    local words, has_steps = commands[1], commands.in_dry_run ~= nil
+    local definition, run, unit = host.define(words[1]), journal.run, journal.unit
+    local is_wanted = commands.kind == "custom" or not UNRECORDED_GROUPS[definition.group]
+    local is_recorded, failure
+    if is_wanted then is_recorded, failure = begin(journal, definition) end
+    if failure and run:is_bounded() then return failure end
+    local call = unit and unit.id .. definition.name
+        or Run.hash(table.concat({ definition.name, table.unpack(words, 2) }, "\0"))
     local id = Journal.COMMAND_MARK .. Run.hash(call .. "#" .. journal:count(call))
-    if journal.done[id] then return { already = true } end
+    if journal.done[id] then return { response = { already = true } } end
     if journal.half_done[id] and not has_steps then
-        return nil, ("`%s` was interrupted after it had written, so it is not repeated"):format(name), "UNKNOWN",
-            "check `usher log`, and make the script leave out this call"
+        return { code = "UNKNOWN", hint = "check `usher log`, and make the script leave out this call",
+            message = ("`%s` was interrupted after it had written, so it is not repeated"):format(words[1]) }
     end
     if not has_steps then use_agreed(journal, definition.name) end
-    if not is_recorded or run.context.dry_run then return send_unobserved(journal, name, ...) end
+    if not is_recorded or run.context.dry_run then return send_unobserved(journal, commands) end
     journal:flush()
     local tag = ("%s%s  %s step "):format(run.tag_start, has_steps and "step" or "untried", id)
-    local results = table.pack(send(name, Run.OPTION, tag, ...))
-    if results[1] == nil then
-        stop_if_fatal(journal, table.unpack(results, 2))
+    commands[1] = { words[1], Run.OPTION, tag, table.unpack(words, 2) }
+    local outcome = later.send(commands)[1]
+    if outcome.response == nil then
+        stop_if_fatal(journal, outcome)
     else
         host.progress()
         journal.finished = id
         journal:flush()
     end
-    return table.unpack(results, 1, results.n)
+    return outcome
 end
 
 --- Returns whether a command that could write does not with these arguments. Older scripts keep their records.
----@param name string
+---@param words string[]
 ---@return boolean
-function M.only_reads(name, ...)
-    return version.has "bounded_runs" and require "node.scripts.only_reads"(host, host.define(name), { name, ... })
+function M.only_reads(words)
+    return version.has "bounded_runs" and require "node.scripts.only_reads"(host, host.define(words[1]), words)
 end
 
-local function call(name, ...)
-    local journal = journals[host.task()]
-    if not journal then return send(name, ...) end
-    local kind, in_dry_run = command_kind(name)
-    if kind and kind ~= "read" and M.only_reads(name, ...) then kind = "read" end
-    if kind == "write" then return write(journal, name, ...) end
-    local may_write = kind and kind ~= "read" and in_dry_run ~= "run" and inspect(host.define(name), { name, ... })
-    if may_write then return node_command(journal, kind, in_dry_run ~= nil, name, ...) end
-    if kind and journal.unit then return read_in_unit(journal, name, ...) end
-    return send(name, ...)
+local stage = {}
+
+---@param commands ScriptCommands
+function stage.send(commands)
+    local journal, kind, words = journals[host.task()], commands.kind, commands[1]
+    if not (journal and kind) then return later.send(commands) end
+    if kind ~= "read" and (commands.batch or not M.only_reads(words)) then
+        if kind == "write" then return write(journal, commands) end
+        local may_write = commands.in_dry_run ~= "run" and inspect(host.define(words[1]), words)
+        if may_write then return { node_command(journal, commands) } end
+    end
+    return journal.unit and { read_in_unit(journal, commands) } or later.send(commands)
 end
 
 local function finish(journal)
     for _, unit in pairs(journal.half_done) do
         if unit.seen.start then
             journal.run:stop("the script has ended without the loop of its half-done unit", "CONFLICT",
-                "it must call script.units with the same name as before")
+                "it must call script.units with the same name as before; select by script.started_at, not by now()")
         end
     end
     journal.run:finish()
 end
 
-local function intercept(context)
-    host, send, command_kind = context.host, context.host.call, context.host.command_kind
-    host.call = call
-    for _, name in ipairs { "http", "mail", "append" } do
-        local original = host[name]
-        host[name] = function(...)
-            local journal, is_read = journals[host.task()], name == "http" and ... == "GET"
-            if journal and not (is_read and version.has "bounded_runs") then
-                use_agreed(journal, name)
-                if journal.unit then journal.unit.has_sent = journal.run:must(journal.run:begin()) end
-            end
-            return original(...)
+for _, name in ipairs { "http", "mail", "append" } do
+    stage[name] = function(...)
+        local journal, is_read = journals[host.task()], name == "http" and ... == "GET"
+        if journal and not (is_read and version.has "bounded_runs") then
+            use_agreed(journal, name)
+            if journal.unit then journal.unit.has_sent = journal.run:must(journal.run:begin()) end
         end
-    end
-    local exit = host.exit
-    function host.exit(status)
-        local journal = journals[host.task()]
-        if status == 0 and journal then finish(journal) end
-        return exit(status)
+        return later[name](...)
     end
 end
 
---- Sends writes together, as part of the run, and returns their outcomes in order.
----@param writes string[][] The words of each write, to which this adds the tag.
----@param send_all fun(writes: string[][]): table[]
----@return table[]
-function M.batch(writes, send_all)
+function stage.emit(kind, ...)
+    local journal = OUTPUT_FRAMES[kind] and journals[host.task()]
+    if journal and journal.unit then journal.unit.has_output = true end
+    return later.emit(kind, ...)
+end
+
+function stage.exit(status)
     local journal = journals[host.task()]
-    if not journal or journal.run:must(journal.run:begin()) and not journal.run.id then return send_all(writes) end
-    journal:flush() -- The writes may take effect in any order.
-    local outcomes, sent, positions, definitions = {}, {}, {}, {}
-    for i, words in ipairs(writes) do
-        local definition = definitions[words[1]] or host.define(words[1])
-        definitions[words[1]] = definition
-        local subject, tag, earlier = inspect(definition, words, true), nil, nil
-        if subject then tag, earlier = journal:next_write(definition.name, subject) end
-        if subject and not tag then
-            outcomes[i] = earlier
-        else
-            sent[#sent + 1] = tag and { words[1], Run.OPTION, tag, table.unpack(words, 2) } or words
-            positions[#sent] = i
-        end
-    end
-    for i, outcome in ipairs(send_all(sent)) do
-        if outcome.code then stop_if_fatal(journal, outcome.message, outcome.code, outcome.hint) end
-        outcomes[positions[i]] = outcome
-    end
-    return outcomes
+    if status == 0 and journal then finish(journal) end
+    return later.exit(status)
 end
 
 --- Returns the journal of the running task, if that makes a run.
@@ -273,11 +264,11 @@ function M.journal() return host and journals[host.task()] end
 
 --- Runs a script by calling `script(...)`, which returns false if it has failed without an error.
 ---@param context ClientScriptContext
----@param own_call? function Runs a command without counting or listing it as the script's.
+---@param call_copy? function In a dry run, it runs a command on the copy without listing it.
 ---@param script function
-function M.run(context, own_call, script, ...)
-    if not host then intercept(context) end
-    local run = Run.new(context, own_call or send)
+function M.run(context, call_copy, script, ...)
+    if not host then host, later = context.host, pipeline.use(context.host, "run", stage) end
+    local run = Run.new(context, call_copy or pipeline.call_node)
     local journal = Journal.new(run)
     journals[host.task()], context.journal = journal, journal
     if run.options.resume or context.job and run.is_recorded then

@@ -18,6 +18,7 @@ local SUBJECT_BYTES_MAX = 200
 ---@field earlier? HalfDoneUnit
 ---@field has_notes? boolean
 ---@field has_sent? boolean Whether it has used `http`, `mail` or `append`.
+---@field has_output? boolean Whether it has printed, or written to a file of the client.
 
 ---@class RunJournal
 ---@field run ActiveRun
@@ -90,12 +91,13 @@ function Journal:flush()
     self:saved()
 end
 
---- Names the script's next write. Returns its tag and its step, or nil and the results that it has had before.
+--- Names the script's next write. Returns its tag and its step, or else the outcome that it has had before.
 ---@param name string
 ---@param subject string The first positional argument.
 ---@param is_once? boolean Whether the first such write outside units counts as made even if its arguments differ.
 ---@return string? tag
----@return any step_or_results
+---@return string? step
+---@return CommandOutcome? earlier
 function Journal:next_write(name, subject, is_once)
     local unit = self.unit
     if not unit then
@@ -110,8 +112,8 @@ function Journal:next_write(name, subject, is_once)
     if unit.writes > UNIT_WRITES_MAX then
         self.run:stop(("a unit can make at most %d writes"):format(UNIT_WRITES_MAX), "LIMIT", "use smaller units")
     end
-    if made then return nil, { response = made.response == nil and { already = true } or made.response } end
-    if earlier and earlier.seen[step] then return nil, earlier.seen[step] end
+    if made then return nil, nil, { response = made.response == nil and { already = true } or made.response } end
+    if earlier and earlier.seen[step] then return nil, nil, earlier.seen[step] end
     return tag(self, "write", step), step
 end
 
@@ -123,13 +125,15 @@ function Journal:enter(id)
 end
 
 --- Ends the current unit. Its end travels with the next write, because replaying it from its notes changes nothing.
---- That does not hold for what it has sent to the outside.
+--- A replay would repeat what it has sent to the outside or to the client, so such a unit's end is recorded at once.
 function Journal:leave()
     local unit = self.unit
     if unit and self.run.id and (unit.has_notes or unit.has_sent) then
         if self.finished ~= "" then self:flush() end
         self.finished = unit.id
-        if unit.has_sent then self:flush() end
+        local context = self.run.context
+        local has_lines = unit.has_output and not (context.job or context.dry_run)
+        if unit.has_sent or has_lines then self:flush() end
     end
     self.unit = nil
 end

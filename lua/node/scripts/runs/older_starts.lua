@@ -22,7 +22,7 @@ local function allow_repetition(run, earlier)
     local message = ("%s with this script and these arguments, and %s"):format(summary(earlier),
         is_finished and "is already finished" or "has not finished")
     local hint = is_finished and "nothing was done"
-        or ("finish it with `usher run --resume %d ...`, or repeat all of it with `usher run --again ...`; %s")
+        or ("finish it with `usher run --resume %d`, or repeat all of it with `usher run --again ...`; %s")
             :format(earlier.run, REPEATABLE)
     if run.context.dry_run or not (run.options.can_ask or version.has "unfinished_run_refuses" and not is_finished) then
         return run:note(("warning: %s; this run starts from the beginning"):format(message))

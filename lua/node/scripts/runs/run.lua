@@ -20,6 +20,9 @@ local stop_message ---@type fun(): string
 ---@field misplaced? string An option of `run` that the user has put after the script's name.
 ---@field unknown? string An option after the script's name that the script does not seem to have.
 ---@field must_declare? string[] The options that the script gets, which `script.arguments` must declare.
+---@field literal_from? integer The position of the first argument that followed `--`.
+---@field seed? string Decides the script's random numbers. Its preview gets the same.
+---@field started_at? integer The `started_at` of the execution that has preceded this one.
 ---@field element? "old"|"new" Which element a half-done unit gets if the input was corrected.
 ---@field yes? boolean
 ---@field can_ask? boolean Whether the client answers the frame `confirm`.
@@ -34,6 +37,7 @@ local stop_message ---@type fun(): string
 ---@field options RunOptions
 ---@field call function Runs a command without counting it as the script's.
 ---@field token integer The leader accepts a run's writes only with its newest token.
+---@field started_at integer `script.started_at`.
 ---@field id? integer It is set once the run has begun.
 ---@field tag_start? string
 ---@field start_index? integer The end of this node's log when the script started, if it may need an approval.
@@ -156,8 +160,9 @@ end
 --- Must be called before the script reads anything.
 function Run:note_start()
     local host, options = self.context.host, self.options
-    if host.spec or self.context.dry_run or not (options.can_approve or options.review) then return end
-    self.start_index = host.applied()
+    if not (options.can_approve or options.review) then return end
+    if options.seed then host.emit("started", tostring(self.started_at)) end -- An older client sends no seed.
+    if not (host.spec or self.context.dry_run) then self.start_index = host.applied() end
 end
 
 --- A resumed script declares its version only after its run has been entered, so this is called again at its pause.
@@ -202,7 +207,7 @@ end
 
 local function check_declared(run)
     for _, option in ipairs(run.options.must_declare or NO_OPTIONS) do
-        if not run.declared[option] then
+        if not run.declared[option:gsub("_", "-")] then
             run:stop(("the script does not declare the option %s; nothing was done"):format(option), "BADARG",
                 "check its spelling, declare it with script.arguments, or put -- before it")
         end
@@ -245,6 +250,10 @@ function Run:begin()
     local details = self.details
     details.names = self:names()
     if details.names then name_files(self) end
+    if cluster_support.has "run_starts" then
+        details.script_started_at = self.started_at
+        details.guards_starts = version.has "unfinished_run_refuses" and not self.is_repeatable or nil
+    end
     repeat
         local response, message, code, hint = record(self, "begin", details)
         if not response then return nil, message, code, hint end
@@ -263,7 +272,7 @@ end
 function Run:resume()
     local response = self:must(record(self, self.context.job and "attempt" or "resume", self.details))
     local run = response.run
-    self.has_kept_limit = response.has_limit
+    self.has_kept_limit, self.started_at = response.has_limit, response.script_started_at or run.started_at
     if run.outcome == "finished" then
         self:note(("run %d is already finished"):format(run.run))
         return false
@@ -318,7 +327,8 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {}, opened = {} }, Run)
+        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {}, opened = {},
+        started_at = context.options.started_at or context.host.now() }, Run)
     if context.job then
         run.is_allowed, run.is_recorded = true, cluster_support.has "runs_by_script"
         run.details = { job = context.job, code = Run.hash(context.source) }

@@ -1,0 +1,97 @@
+--- Implements `script.batch`, which runs commands in order, and sends consecutive writes together.
+local adapt = require("node.scripts.order_fields").adapt
+local of_list = require("node.scripts.command_words").of_list
+local page_reader = require "node.scripts.page_reader"
+local pipeline = require "node.scripts.pipeline"
+
+local BATCH_COMMANDS = 500 -- The maximum number of commands that are sent at once.
+local RETRY_MS = 30000
+local RETRY_PAUSE_MS = 50
+local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
+
+local function has_request_id(words)
+    for i = 2, #words do
+        local word = words[i]
+        if word == "--" then break end
+        if word == "--request" or string.find(word, "--request=", 1, true) == 1 then return true end
+    end
+    return false
+end
+
+local function with_request_ids(host, writes)
+    local prefix, named = ("%013x%013x-"):format(host.token(), host.token()), {}
+    for i = 1, #writes do
+        local words = writes[i]
+        named[i] = has_request_id(words) and words or { words[1], "--request", prefix .. i, table.unpack(words, 2) }
+    end
+    return named
+end
+
+--- Sends write commands in one batch and returns their outcomes in order. Commands that fail with a temporary error,
+--- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
+local function send_writes(context, writes, is_brief)
+    local outcomes, deadline = {}, context.host.now() + RETRY_MS
+    -- A retry sends only some of the commands. This table maps a command's index in the retry to its original index.
+    local positions = {} -- Empty during the first attempt, when each command still has its original index.
+    while #writes > 0 do
+        local responses, message, code = context.send_batch(writes, is_brief)
+        if not responses then error({ code = code, message = message }, 0) end
+        for _, outcome in ipairs(responses) do
+            local at = positions[outcome.position] or outcome.position
+            -- UNKNOWN means that the command may have been applied. Keep that outcome if the retry fails with a
+            -- temporary error, because the new error could suggest that the command had no effect.
+            local was_unknown = outcomes[at] and outcomes[at].code == "UNKNOWN"
+            if not (was_unknown and TEMPORARY[outcome.code]) then outcomes[at] = outcome end
+        end
+        local again, again_positions = {}, {}
+        if context.host.now() < deadline then -- Collect the commands to retry.
+            for i = 1, #writes do
+                local at = positions[i] or i
+                if TEMPORARY[outcomes[at].code] then again[#again + 1], again_positions[#again + 1] = writes[i], at end
+            end
+        end
+        writes, positions = again, again_positions
+        if #writes > 0 then context.host.sleep(RETRY_PAUSE_MS) end
+    end
+    return outcomes
+end
+
+--- Call it in a tail call. Returns the failures.
+---@param context ClientScriptContext
+---@param commands any[][]
+---@param on_result? function
+---@return BatchFailure[]
+return function(context, commands, on_result)
+    local host, lines, failures = context.host, {}, {}
+    for i = 1, #commands do
+        if type(commands[i]) ~= "table" or type(commands[i][1]) ~= "string" then
+            error(('command %d of the batch must be a list such as { "cancel", id }'):format(i), 2)
+        end
+        local line, problem = of_list(commands[i], host.define, true)
+        lines[i] = line or error(("command %d of the batch: %s"):format(i, problem), 2)
+    end
+    local function send(writes) return send_writes(context, with_request_ids(host, writes), not on_result) end
+    local position = 1 -- The index of the first command that has no result yet.
+    while position <= #lines do
+        local writes, kinds = { kind = "write", batch = send }, {}
+        page_reader.before_command(lines[position][1])
+        for i = position, math.min(position + BATCH_COMMANDS - 1, #lines) do
+            local name = lines[i][1]
+            kinds[name] = kinds[name] or host.command_kind(name)
+            if kinds[name] ~= "write" then break end
+            writes[#writes + 1] = lines[i]
+        end
+        local outcomes = writes[1] and pipeline.send(writes)
+            or { pipeline.outcome_of(host.call(table.unpack(lines[position]))) }
+        for _, outcome in ipairs(outcomes) do
+            local hint = outcome.hint ~= "" and outcome.hint or nil
+            if outcome.code then
+                outcome.position, outcome.hint = position, hint
+                failures[#failures + 1] = outcome
+            end
+            if on_result then on_result(position, adapt(outcome.response), outcome.message, outcome.code, hint) end
+            position = position + 1
+        end
+    end
+    return failures
+end
