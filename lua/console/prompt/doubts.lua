@@ -86,6 +86,20 @@ function M.check_write(session, command)
     if is_stale then session.has_stale_result = false end
 end
 
+--- Warns of an empty list that means "all", and lets a person stop its write. Piped lines may rely on that form.
+local function check_empty_list(session, asked)
+    program.note("warning: " .. asked.emptied)
+    if not (asked.writes and session.editor) or session.scratch then return end
+    if not gate.confirm(session.connection, ("Send `%s` anyway?"):format(asked.command)) then
+        program.fail("DENIED", ("canceled; `%s` was not sent"):format(asked.command))
+    end
+end
+
+local function check_asked(session, asked)
+    if asked.writes then M.check_write(session, asked.command) end
+    if asked.emptied then check_empty_list(session, asked) end
+end
+
 --- Answers the node's frame `confirm`.
 ---@param session ConsoleSession
 ---@param text string
@@ -97,7 +111,7 @@ function M.answer(session, text)
         running.rejections = running.rejections or {}
         table.insert(running.rejections, ("warning: `%s` was rejected: %s"):format(asked.command, asked.rejected))
     end
-    if asked.writes then running.refusal = select(2, program.try(M.check_write, session, asked.command)) end
+    if asked.writes or asked.emptied then running.refusal = select(2, program.try(check_asked, session, asked)) end
     session.connection:answer(json.encode { confirmed = not running.refusal })
 end
 

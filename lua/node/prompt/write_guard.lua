@@ -1,4 +1,5 @@
 --- Lets a console confirm the writes of a Lua statement (the frame `confirm` in docs/reference/resp.md).
+local empty_lists = require "node.scripts.empty_lists"
 local globals = require "node.scripts.globals"
 local pipeline = require "node.scripts.pipeline"
 local reject = require("base.errors").reject
@@ -11,7 +12,7 @@ local NAMES_MAX, REJECTIONS_MAX = 10, 10
 
 --- `unreported` has the undefined names that the running statement has read since the last frame.
 ---@type { unreported: string[], seen: table<string, true>, is_confirmed?: boolean, widened?: string,
---- rejections: integer }
+--- emptied?: string, rejections: integer }
 local statement
 
 local function note_undefined(name)
@@ -40,13 +41,13 @@ local function check(line, host, words)
     local definition = host.define(words[1])
     if not definition then return end
     local is_write, names = request_words.may_write(definition, words), statement.unreported
-    local has_news = names[1] or statement.widened
+    local has_news = names[1] or statement.widened or statement.emptied
     -- A refusal is final, because the statement may catch the error and go on.
     if statement.is_confirmed ~= false and (has_news or is_write and not statement.is_confirmed) then
         statement.unreported = {}
         local answer = line.ask_client("confirm", json.encode { command = definition.name, writes = is_write,
-            undefined = json.list(names), widened = statement.widened })
-        statement.is_confirmed, statement.widened = nil, nil
+            undefined = json.list(names), widened = statement.widened, emptied = statement.emptied })
+        statement.is_confirmed, statement.widened, statement.emptied = nil, nil, nil
         if is_write then statement.is_confirmed = type(answer) == "table" and answer.confirmed == true end
     end
     if is_write and not statement.is_confirmed then
@@ -69,6 +70,11 @@ function M.start(line, host)
             return outcomes
         end })
         globals.on_undefined, selectors.on_nil = note_undefined, note_nil
+        function empty_lists.on_empty(text)
+            if not line.needs_confirmation() then return false end
+            if not statement.seen[text] then statement.seen[text], statement.emptied = true, text end
+            return true
+        end
     end
     statement = { unreported = {}, seen = {}, rejections = 0 }
 end

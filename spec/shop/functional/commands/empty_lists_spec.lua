@@ -2,6 +2,8 @@
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
 
 --- The lists of writes that do not mean "all" when they are empty, and what they mean instead.
 local NOT_ALL = {
@@ -95,6 +97,27 @@ describe("an empty list", function()
             assert.equal(1, schema.properties[key].minItems)
         end
         assert.is_true(#declared >= 10)
+    end)
+
+    it("makes a terminal ask, and only warns in lines that nobody types", function()
+        local function line_for(order) return ('usher.cancel { "%s", json.list {} }'):format(order) end
+        local typed, piped = new_order "book", new_order "book"
+        local state = uv.cwd() .. "/" .. dir
+        local t = terminal.start({ cluster.usher, "console" },
+            { dir = state, env = { XDG_STATE_HOME = state, USHER_ADDR = c:addresses() }, height = 100 })
+        finally(function() t:close() end)
+        for _, step in ipairs { { "n", "booked" }, { "y", "cancelled" } } do
+            t:wait_last(function(last) return last:find "@default>$" end)
+            t:line(line_for(typed))
+            t:wait_last(function(last) return last:find "Send `cancel` anyway" end)
+            t:line(step[1])
+            t:wait_last(function(last) return last:find "@default>$" end)
+            assert.equal(step[2], c:must(1, "order", typed).status)
+        end
+        local status, _, err = c:run("console", "-c", 'usher "0.8"', "-c", line_for(piped))
+        assert.equal(0, status, err)
+        assert.matches("warning: `seats` of cancel is an empty list", err, 1, true)
+        assert.equal("cancelled", c:must(1, "order", piped).status)
     end)
 
     it("still cancels the whole order, while a list with a seat has no warning", function()
