@@ -22,17 +22,20 @@ return function(c, year, report)
         return page, cpu_ms
     end
 
-    local began, pages, total_ms, longest_ms = process.now(), 0, 0, 0
+    local began, pages, total_ms, times = process.now(), 0, 0, {}
     repeat
         local page, cpu_ms = read_page()
-        pages, total_ms, longest_ms = pages + 1, total_ms + cpu_ms, math.max(longest_ms, cpu_ms)
+        pages, total_ms = pages + 1, total_ms + cpu_ms
+        times[pages] = cpu_ms
         if #page.orders > 100 then -- The sale adds an order, and changes one that the copy already has.
             call("book", year.event(year.events - 2 - pages % (year.events // 2)).id, "late" .. pages, "E9")
             call("give", page.orders[1].order, "heir" .. pages)
         end
     until not page.more
-    report("feed, a first copy", began, ',"pages":%d,"cpu_seconds":%.2f,"longest_page_cpu_ms":%.1f', pages,
-        total_ms / 1000, longest_ms)
+    table.sort(times) -- The longest also count what the node does meanwhile, such as each minute's checks.
+    report("feed, a first copy", began,
+        ',"pages":%d,"cpu_seconds":%.2f,"median_page_cpu_ms":%.1f,"longest_page_cpu_ms":%.1f', pages, total_ms / 1000,
+        times[(pages + 1) // 2], times[pages])
 
     began, total_ms = process.now(), 0
     for i = 1, IDLE_CALLS do

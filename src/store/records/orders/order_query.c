@@ -138,6 +138,15 @@ static void list_by_shortcut(const struct listing *l, uint64_t after)
     } while (b.count == BATCH_ORDERS);
 }
 
+/* Records are mostly read in the order of their addresses, but each order costs a cache miss. */
+static bool may_have_changed(const struct listing *l, uint32_t slot)
+{
+    const struct stamp since = { l->f->since_ms, l->f->since_index };
+    uint32_t first = slot - slot % STAMP_WIDTH;
+    return (since.time_ms == 0 && since.index == 0) ||
+           stamps_find(&l->s->indexes.order_stamps, since, &first, slot + 1);
+}
+
 /* Passes the order in `slot` to the callback, unless it was on an earlier page or does not match
  * the filter. Returns false if the listing has ended. */
 static bool list_one(struct listing *l, uint32_t slot)
@@ -145,7 +154,7 @@ static bool list_one(struct listing *l, uint32_t slot)
     work_done += WORK_PER_RECORD;
     const struct order_record *r = record_at(l->s, slot);
     bool listed_before = l->after != NULL && r->serial <= l->after->serial;
-    bool skip = listed_before || !is_order_wanted(l->f, r->v);
+    bool skip = listed_before || !may_have_changed(l, slot) || !is_order_wanted(l->f, r->v);
     if (skip && !listed_before && shortcut_pays(l)) {
         list_by_shortcut(l, r->serial);
         return false;
