@@ -21,7 +21,7 @@ local feature_files = require "base.feature_files"
 --- arguments. The first argument `unless` needs none. With `dry_run`, a dry run is shown before the question.
 ---@field confirm? { [1]: string, option?: string, arguments?: integer, unless?: string, dry_run?: boolean }
 ---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person what the command needs, and returns the
---- options that say so. It does not run with --yes.
+--- options that say so. It does not run with --yes, or with another format than tables.
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, and so does the dry run of a script that declares 0.8.
 ---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.
