@@ -1,6 +1,6 @@
 --- Tests the comparison of two policies. Each search has a fixed number of moves, so no result depends on the time.
 local compare = require "usher.test.compare"
-local test = require "usher.test"
+local passes = require "spec.support.example_passes"
 
 local POLICY = [[
 local rules = require "usher.rules"
@@ -47,15 +47,6 @@ local function compared(source, moves, more)
     return result, report
 end
 
---- Tells whether the lines of an example pass as a spec of a policy.
-local function passes(example, source)
-    local function house(options)
-        options.policy = source
-        return test.house(options)
-    end
-    return (pcall(assert(load(example.spec, "=example", "t", { test = { house = house } }))))
-end
-
 local function last_words(example) return table.concat(example.moves[#example.moves].words or {}, " ") end
 
 describe("a comparison", function()
@@ -93,7 +84,9 @@ describe("a comparison", function()
     } do
         it("compares " .. case[1], function()
             local result, report = compared(changed(case[3], case[4]), 2500)
-            assert.equal(case[2], assert(result.examples[1], report).difference.kind, report)
+            local example = assert(result.examples[1], report)
+            assert.equal(case[2], example.difference.kind, report)
+            assert.is_true(passes(example, changed(case[3], case[4])), report)
         end)
     end
 
@@ -110,6 +103,7 @@ describe("a comparison", function()
         local result, report = compared(changed("needs a window", "must sit at a window"), 1000)
         assert.same({ 1, "wording" }, { #result.examples, result.examples[1].difference.kind }, report)
         assert.matches("no decision differed", report)
+        assert.is_false(passes(result.examples[1], POLICY), report)
     end)
 
     it("names the changed lines that never ran, unless a spec or a rehearsal has run them", function()

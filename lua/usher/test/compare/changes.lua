@@ -69,14 +69,28 @@ function M.between(old, new)
     return hunks
 end
 
---- Returns the changed lines, and those that mention what a changed line outside the functions defines.
+--- Returns the first and the last line of the block that a line is indented in, or twice its own number.
+local function block_around(texts, number)
+    local function indent(i) return #(texts[i]:match "^(%s*)%S" or (" "):rep(200)) end
+    local depth, first, last = indent(number), number, number
+    while depth > 0 and first > 1 and indent(first) >= depth do first = first - 1 end
+    while depth > 0 and last < #texts and indent(last) >= depth do last = last + 1 end
+    return first, last
+end
+
+--- Returns the changed lines. For one outside the functions, such as a rule's `on`, it adds the lines of the same table
+--- and those that mention what it defines.
 ---@param hunks CodeHunk[]
 ---@param files table<string, string> The new ones.
 ---@return table<string, true> lines As "FILE:LINE".
 function M.affected_lines(hunks, files)
     local affected, is_defined = {}, {}
     for _, hunk in ipairs(hunks) do
-        for _, number in ipairs(hunk.added) do affected[hunk.file .. ":" .. number] = true end
+        for _, number in ipairs(hunk.added) do
+            local first, last = number, number
+            if not hunk.runnable[1] then first, last = block_around(diff.lines(files[hunk.file]), number) end
+            for line = first, last do affected[hunk.file .. ":" .. line] = true end
+        end
         for name in (hunk.runnable[1] and "" or hunk.text):gmatch "([%a_][%w_]*)%s*[=,]" do is_defined[name] = true end
     end
     for file, text in pairs(next(is_defined) and files or {}) do

@@ -30,7 +30,7 @@ Draw.__index = Draw
 
 local MINUTE_MS, HOUR_MS, DAY_MS = 60000, 3600000, 86400000
 local WEIGHTS = { book = 60, hold = 16, cancel = 16, move = 12, confirm = 10, best = 6, release = 4, give = 4 }
-local OWN_WEIGHT, CLIENT_WEIGHT, NONSENSE_MAX, ORDER_SEATS = 10, 3, 25, 12
+local NAMED_WEIGHT, OWN_WEIGHT, CLIENT_WEIGHT, NONSENSE_MAX, ORDER_SEATS = 30, 10, 3, 25, 12
 local HOURS = { 10, 15, 21 }
 local CLIENT = { name = "test", access = "client" }
 local JUDGEMENTS = collections.set_of "DENIED LIMIT INTERNAL"
@@ -67,6 +67,9 @@ local function add_commands(self, side, seen)
     for _, text in ipairs(side.store:commands(side.vm)) do
         local command = json.decode(text)
         local weight = weight_of(command, wrappers[command.name])
+        if weight > 0 and collections.contains(self.terms.words.changed, command.name) then
+            weight = math.max(weight, NAMED_WEIGHT)
+        end
         local key = text .. json.encode(wrappers[command.name] or false)
         if weight > 0 and not seen[key] then
             seen[key], command.example_words = true, split_words(command.example or "")
@@ -242,7 +245,7 @@ end
 local function part_for(self, arg, command, position, context)
     if arg.type == "bool" then return { words = {} } end
     if arg.type == "order" then return order_part(self, context) end
-    if arg.type == "customer" then return { words = { customer(self) } } end
+    if arg.type == "customer" or arg.name == "customer" then return { words = { customer(self) } } end
     if arg.type == "seat" then return seat_part(self, arg, command, context) end
     if arg.type == "int" or arg.type == "money" then return number_part(self, arg, command, position) end
     if arg.kind == "event" then
@@ -284,11 +287,12 @@ end
 local NOTHING = { words = {} }
 
 --- Returns a step like `model` with these parts.
----@param model { words: string[], user?: table, command?: table }
+---@param model { words: string[], user?: table, command?: table, seed?: integer }
 ---@param parts Part[]
 ---@return TwinStep
 function Draw.assembled(model, parts)
-    local step = { words = { model.words[1] }, user = model.user, command = model.command, parts = parts }
+    local step = { words = { model.words[1] }, user = model.user, command = model.command, parts = parts,
+        seed = model.seed }
     for _, part in ipairs(parts) do
         collections.append(step.words, part.words)
         step.is_guess = step.is_guess or part.is_guess

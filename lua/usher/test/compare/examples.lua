@@ -4,6 +4,7 @@ local collections = require "base.collections"
 local core = require "usher.test.core"
 local policies = require "usher.test.policies"
 local sequences = require "usher.test.sequences"
+local smaller_houses = require "usher.test.compare.smaller_houses"
 local Twin = require "usher.test.compare.twin"
 
 local M = {}
@@ -11,7 +12,8 @@ local M = {}
 local KINDS = { decision = 1, money = 2, response = 3, order = 4, data = 5, job = 6, message = 7, event = 8,
     wording = 9 }
 local USUAL = { book = 0, cancel = 1, hold = 1 }
-local REPLAYS_MAX, ROUND_MS = 300, { 86400000, 3600000, 60000, 1000 }
+local DAY_MS, REPLAYS_MAX, SEEDS_MAX, UNKNOWN = 86400000, 300, 500, "unknown"
+local ROUND_MS = { DAY_MS, 3600000, 60000, 1000 }
 
 --- A witness that stands for others with the same causes.
 ---@class Example: Witness
@@ -19,6 +21,7 @@ local REPLAYS_MAX, ROUND_MS = 300, { 86400000, 3600000, 60000, 1000 }
 ---@field new Outcome
 ---@field now integer The time of its last step.
 ---@field events table[] As `events` lists them then.
+---@field seed? integer For the house of a spec, if the policy uses random numbers.
 ---@field verbs table<string, true> The commands of all those witnesses.
 
 local function verb_of(witness)
@@ -147,10 +150,14 @@ local function without(moves, i)
     return rests
 end
 
---- Returns steps like the i-th with a rounder time, the house's own user, or fewer words.
+--- Returns steps like the i-th with a nearer or rounder time, the house's own user and events, or fewer words.
 local function simpler(witness, i)
     local step, list = witness.moves[i], {}
     if step.at then
+        for _, event in ipairs(witness.events) do
+            local start = math.tointeger(event.starts_at)
+            if start and step.at > start + 2 * DAY_MS then table.insert(list, { at = start }) end
+        end
         for _, unit in ipairs(ROUND_MS) do
             if step.at % unit == 0 then break end
             collections.append(list, { { at = step.at - step.at % unit }, { at = step.at - step.at % unit + unit } })
@@ -161,9 +168,12 @@ local function simpler(witness, i)
     local function add(first, count, replacement)
         local rest = collections.join({ table.unpack(words, 1, first - 1) }, { replacement },
             { table.unpack(words, first + count) })
-        list[#list + 1] = { words = rest, user = step.user, is_guess = step.is_guess }
+        list[#list + 1] = { words = rest, user = step.user, is_guess = step.is_guess, seed = step.seed }
     end
-    if step.user then list[1] = { words = words, is_guess = step.is_guess } end
+    if step.user then list[1] = { words = words, is_guess = step.is_guess, seed = step.seed } end
+    for k, event in ipairs(words[1] ~= "add-event" and witness.events or {}) do
+        for earlier = 1, event.event == words[2] and k - 1 or 0 do add(2, 1, witness.events[earlier].event) end
+    end
     if words[1] == "hold" or words[1] == "sell" then add(1, 1, "book") end
     if USUAL[words[1]] and (words[3] or "ann") ~= "ann" and not words[2]:find "^%$" then add(3, 1, "ann") end
     for k = #words, 3, -1 do
@@ -172,7 +182,11 @@ local function simpler(witness, i)
     if #words > 8 then add(#words // 2 + 2, #words) end
     for k = #words, math.max(3, #words - 8), -1 do
         add(k, 1)
-        if words[k]:find "^[^{]+=" then add(k, 1, words[k]:match "^[^=]+") end
+        local seat, kind = words[k]:match "^([^{=]+)=(.*)"
+        if seat then add(k, 1, seat) end
+        if seat and kind ~= UNKNOWN and not collections.contains(witness.search.shared.known.types, kind) then
+            add(k, 1, seat .. "=" .. UNKNOWN)
+        end
         local object = words[k]:find '^{"' and core.json.decode(words[k]) or {}
         for _, name in ipairs(collections.sorted_keys(object)) do
             local fewer = collections.copy(object)
@@ -193,13 +207,14 @@ end
 --- Returns the shortest form of a witness that has the same causes.
 local function shortest(witness, hunks, options, is_late)
     local first = witnessed(witness.moves, witness)
-    if not first or first.percent then return first end
+    if not first then return nil end
     local short = sequences.shrink(first, { without = without, simpler = simpler, replays_max = REPLAYS_MAX,
         replay = function(moves, like) return not is_late() and witnessed(moves, like) or nil end })
     local is_random = short.search.shared.terms.is_random
     local function confirm(twin, step) return twin:confirm(step, short.difference, is_random) end
-    if not before_last(short.search, short.moves, confirm) then return first end
-    short.causes = nil
+    local is_real, percent = before_last(short.search, short.moves, confirm)
+    if not is_real then return first end
+    short.causes, short.percent = nil, percent
     M.find_causes({ short }, hunks, options, is_late)
     for _, cause in ipairs(witness.causes) do
         if collections.contains(short.causes, cause) then return short end
@@ -207,48 +222,47 @@ local function shortest(witness, hunks, options, is_late)
     return witness.causes[1] and first or short
 end
 
---- Returns the options of a house without the events, charts and rows that some steps do not name. It keeps the
---- `neighbours` of those rows, which is a number.
-local function named_part(house, moves, neighbours)
-    local part, is_named = collections.copy(house), {}
-    for _, step in ipairs(moves) do
-        for word in table.concat(step.words or {}, " "):gmatch "[^%s:,=]+" do
-            is_named[word], is_named["row " .. word:gsub("%d.*", "")] = true, true
-        end
-    end
-    part.events, part.charts, part.rows = house.events and {}, house.charts and {}, house.rows and {}
-    for key, event in pairs(house.events or {}) do
-        if type(key) ~= "string" then return house end
-        if is_named[key] then part.events[key], is_named[event.chart or "house"] = event, true end
-    end
-    for id, chart in pairs(house.charts or {}) do part.charts[id] = is_named[id] and chart or nil end
-    for i, row in ipairs(house.rows or {}) do
-        local is_kept = false
-        for k = math.max(i - neighbours, 1), math.min(i + neighbours, #house.rows) do
-            is_kept = is_kept or is_named["row " .. house.rows[k]:match "[^%s:]*"]
-        end
-        if is_kept then table.insert(part.rows, row) end
-    end
-    return part
+--- Returns the example that some steps are in a house, if they differ in just the same way as `example`.
+local function alike(example, search, moves)
+    local like = collections.copy(example)
+    like.search = search
+    local found = witnessed(moves, like)
+    if not found or #found.moves ~= #moves then return nil end
+    local is_alike = found.difference.old == like.difference.old and found.difference.new == like.difference.new
+        and (found.old.ok or found.old.message == like.old.message)
+    return is_alike and found or nil
 end
 
 --- Returns an example in as small a house as it needs.
 local function in_small_house(example, options, is_late)
-    local function try(neighbours)
-        local house = named_part(example.search.venue.house, example.moves, neighbours)
-        local twin, like = Twin.new(house, options.old, options.new), collections.copy(example)
-        like.search = { twin = twin, start = twin:mark(), venue = { house = house } }
-        local found = witnessed(example.moves, like)
-        local is_alike = found and found.difference.old == like.difference.old
-            and found.difference.new == like.difference.new and found.old.message == like.old.message
-        return is_alike and found or nil
+    local function try(house)
+        local twin = Twin.new(house, options.old, options.new)
+        return alike(example, { twin = twin, start = twin:mark(), venue = { house = house } }, example.moves)
     end
-    for _, neighbours in ipairs { 0, 1, 1000 } do
-        if is_late() or neighbours > 0 and (options.new.plugins or {})[1] then break end -- Plugins install slowly.
-        local is_valid, found = pcall(try, neighbours)
-        if is_valid and found then return found end
+    local tries_left = (options.new.plugins or {})[1] and 1 or math.huge -- Plugins install slowly.
+    for _, reduced in ipairs(smaller_houses(example.search.venue.house, example.moves)) do
+        if is_late() or tries_left == 0 then break end
+        local house = reduced(example.search.venue.house)
+        if house then
+            local is_valid, found = pcall(try, house)
+            example, tries_left = is_valid and found or example, tries_left - 1
+        end
     end
     return example
+end
+
+--- Returns a seed with which a spec's house has the luck that an example needs, such as a win in a draw.
+local function seed_for(example, is_late)
+    for seed = 1, SEEDS_MAX do
+        local moves = {}
+        for i, step in ipairs(example.moves) do
+            moves[i] = collections.copy(step)
+            moves[i].seed = i == 1 and seed
+        end
+        if is_late() then return nil end
+        if alike(example, example.search, moves) then return seed end
+    end
+    return nil
 end
 
 --- Returns one example for each sort of difference and each change that causes it, the most important first. Beyond
@@ -287,6 +301,9 @@ function M.of(witnesses, hunks, options, count, is_late)
     for i = 1, math.min(#chosen, count) do
         local example = shortest(chosen[i], hunks, options, is_late)
         example = example and in_small_house(example, options, is_late)
+        if example and chosen[i].search.shared.terms.is_random and not example.percent then
+            example.seed = seed_for(example, is_late)
+        end
         local key = example and ("%s %s"):format(sort_of(example), changes.places(example.causes))
         if example and not is_shown[key] then
             example.verbs, is_shown[key], examples[#examples + 1] = chosen[i].verbs, true, example

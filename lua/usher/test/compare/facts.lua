@@ -11,14 +11,15 @@ local ADMIN = { name = "test", access = "admin" }
 local IGNORED = collections.set_of "index policy policy_version passed_over" -- The last one names a rule.
 local WORDING = collections.set_of "text label message hint warnings"
 local MONEY = collections.set_of "price paid balance total amount"
-local FIRST = { price = 1, paid = 2, balance = 3, seats = 4, status = 5, expires_at = 6 }
+local FIRST = { ["refunds.price"] = 0, price = 1, paid = 2, balance = 3, seats = 4, status = 5, expires_at = 6 }
 
 ---@class Difference
 ---@field kind "decision"|"money"|"response"|"order"|"data"|"job"|"message"|"event"|"wording"
----@field name string The fact that differs.
+---@field name string The fact that differs. The key of a plugin's data starts with the byte 1.
 ---@field old? string Nil if the fact does not exist under that policy.
 ---@field new? string
 ---@field rule? string For a decision, the rule that rejects on one side.
+---@field is_in_response boolean
 ---@field reader integer Which of READERS has the fact.
 
 local function read(side, ...)
@@ -81,7 +82,7 @@ local function data(side, _, named, keys)
     local facts = {}
     for key in pairs(keys) do
         local value = side.store:value(key)
-        facts[named(key):gsub("^\1", "")] = value and named(value)
+        facts[named(key)] = value and named(value)
     end
     return facts
 end
@@ -121,7 +122,8 @@ local function kind_of(reader, name, old, new)
     local kind, field = READERS[reader][1], name:gsub("%.%d+$", ""):match "[^.]*$"
     if not HAS_FIELDS[kind] then return kind end
     if WORDING[field] or is_sentence(old) and is_sentence(new) then return "wording" end
-    return MONEY[field] and "money" or kind
+    local has_other_form = kind == "response" and name == field and not (old and new) -- As a hold and a place in a queue.
+    return MONEY[field] and not has_other_form and "money" or kind
 end
 
 --- Returns the names of the facts that differ, the most telling first.
@@ -130,7 +132,8 @@ local function differing(old, new)
     for _, facts in ipairs { old, new } do
         for name in pairs(facts) do
             if old[name] ~= new[name] and not rank[name] then
-                names[#names + 1], rank[name] = name, FIRST[name:gsub("^%$%d+%.", "")] or 10 + #name
+                local field = name:gsub("^%$%d+%.", ""):gsub("%.%d+%.", ".")
+                names[#names + 1], rank[name] = name, old[name] and new[name] and FIRST[field] or 10 + #name
             end
         end
     end
@@ -175,7 +178,7 @@ function M.difference(sides, outcomes)
         local new = READERS[reader][2](sides[2], outcomes[2], new_names, keys)
         for _, name in ipairs(differing(old, new)) do
             local found = { kind = kind_of(reader, name, old[name], new[name]), name = name, old = old[name],
-                new = new[name], reader = reader }
+                new = new[name], reader = reader, is_in_response = reader < OF_STATE }
             if found.kind == "decision" then found.rule = M.rule_of(outcomes[1]) or M.rule_of(outcomes[2]) end
             if found.kind ~= "wording" then return found end
             wording = wording or found

@@ -8,6 +8,7 @@ local Draw = require "usher.test.compare.draw"
 local facts = require "usher.test.compare.facts"
 local Twin = require "usher.test.compare.twin"
 local venues = require "usher.test.compare.venues"
+local World = require "usher.test.explorer.world"
 
 --- A sequence whose last step differs.
 ---@class Witness
@@ -54,7 +55,7 @@ local venues = require "usher.test.compare.venues"
 local Search = {}
 Search.__index = Search
 
-local DEPTH_MAX, BURST, PRICES_PER_SHAPE, WITNESSES_PER_SORT, CHECKS_PER_SORT = 16, 30, 3, 8, 40
+local DEPTH_MAX, BURST, VARIANTS_PER_SHAPE, WITNESSES_PER_SORT, CHECKS_PER_SORT = 16, 30, 3, 8, 40
 local BISECTIONS_MAX, BOUNDS_MAX, REPEATS, REPEATS_MAX, QUEUE_MAX, CROWD_WORDS = 10, 40, 7, 32, 400, 18
 
 ---@param shared Comparison
@@ -105,19 +106,32 @@ local function note_difference(self, step, difference, lines)
     tried[sort] = (tried[sort] or 0) + 1
     local is_real, percent = self.twin:confirm(step, difference, shared.terms.is_random)
     if not is_real then return end
+    if percent then tried[sort] = CHECKS_PER_SORT end -- Measuring odds takes many steps.
     tried[exact], tried["kept " .. sort] = 1, (tried["kept " .. sort] or 0) + 1
     if is_shorter then tried["depth " .. sort] = state.depth end
     table.insert(shared.witnesses, { search = self, moves = with(Twin.path(state), step), difference = difference,
         is_mixed = state.is_mixed, percent = percent })
 end
 
+--- Notes which keys the old policy has just written, and returns their values as a text.
 local function note_written(self)
-    local shared = self.shared
-    for key in pairs(shared.terms.keys.all[1] and self.twin.sides[1].store:written() or {}) do
+    local shared, store, values = self.shared, self.twin.sides[1].store, {}
+    for key in pairs(store:written()) do
         for _, beginning in ipairs(shared.terms.keys.all) do
             if key:find(beginning, 1, true) then shared.written[beginning] = true end
         end
+        values[#values + 1] = World.is_data(key) and store:value(key) or nil
     end
+    table.sort(values)
+    return table.concat(values, " ")
+end
+
+--- Tells whether a shape of outcome has a new variant, of which only a few count, and how many it had before.
+local function is_new(self, shape, variant)
+    local count, key = self.seen[shape] or 0, shape .. " " .. variant
+    if count >= VARIANTS_PER_SHAPE or self.seen[key] then return false, count end
+    self.seen[shape], self.seen[key] = count + 1, 1
+    return true, count
 end
 
 local function keep(self, before, step, is_near, new_shape)
@@ -138,19 +152,28 @@ local function keep(self, before, step, is_near, new_shape)
     table.insert(self.queue, { steps = steps, rank = rank })
 end
 
+--- Has an operator make a booking that a rule near a change has rejected. A customer may need a long history to get
+--- that booking, and what can be done with it afterward would otherwise stay untried.
+local function try_overriding(self, step, rule)
+    if step.words[1] ~= "book" or step.overrides or not is_new(self, "override " .. rule, step.words[2]) then return end
+    self.twin:trying(self.try, self, { words = collections.join(step.words, { "--override", "exception" }),
+        is_guess = step.is_guess, overrides = rule .. " " .. step.words[2] })
+end
+
 --- Plays a step, and notes what is new about it. Returns its outcome, and a text that is equal for like outcomes.
 ---@param step TwinStep
 ---@return Outcome, string
 function Search:try(step)
     local twin, shared = self.twin, self.shared
     local before, mark = twin.state, twin:mark()
+    if shared.terms.is_random and not step.seed then step.seed = shared.random:int(1, 1 << 30) end
     local outcome, difference, new = twin:trace(step, next(shared.changed[1]) and self.lines[1], self.lines[2])
     local lines, is_near = read_lines(self)
     local verb, text = step.words and step.words[1] or "time", outcome.text
     local shape
     local amounts = ""
     if outcome.ok then
-        shape = ("%s %d"):format(verb, lines)
+        shape = ("%s %d %s"):format(verb, lines, step.overrides)
         amounts = ("%s %s %s"):format(text:match '"price":(%d+),"cur', text:match '"paid":(%d+)',
             (tonumber(text:match '"expires_at":(%d+)') or before.now) - before.now)
     else
@@ -160,17 +183,20 @@ function Search:try(step)
     end
     if difference then shape, is_near = shape .. difference.kind, is_near or difference.kind == "wording" end
     self.sells = self.sells or (outcome.ok or new.ok) and verb == "book" and step.words[3] ~= "others"
-    local count = self.seen[shape] or 0
     local is_judged = outcome.ok or lines ~= 0 or outcome.text == "DENIED" or outcome.text == "LIMIT"
-    if is_judged and count < PRICES_PER_SHAPE and not self.seen[shape .. " " .. amounts] then
-        self.seen[shape], self.seen[shape .. " " .. amounts] = count + 1, 1
-        if outcome.ok and verb ~= "set" then note_written(self) end
-        keep(self, before, step, is_near, (count == 0 or is_near) and shape)
-    end
+    local has_new_amounts, count = false, 0
+    if is_judged then has_new_amounts, count = is_new(self, shape, amounts) end
+    -- What a step stores may be what a changed line needs, although the step runs none itself.
+    local stored = shared.terms.reads_data and outcome.effects ~= "" and verb ~= "set" and note_written(self) or ""
+    local has_new_data = stored ~= "" and is_new(self, verb .. " stores", stored)
+    is_near = is_near or has_new_data or step.overrides ~= nil
+    if has_new_amounts or has_new_data then keep(self, before, step, is_near, (count == 0 or is_near) and shape) end
     if difference then
         twin:undo(mark)
         note_difference(self, step, difference, verb .. lines)
         twin:play(step)
+    elseif is_near and facts.rule_of(outcome) then
+        try_overriding(self, step, facts.rule_of(outcome))
     end
     return outcome, ("%s %s %d"):format(shape, amounts, #outcome.effects // 8)
 end
@@ -234,6 +260,19 @@ end
 
 -- ---- Varying a sequence ----
 
+--- Removes and returns one of the gaps between two results that have been bisected least often. A weekly pattern has
+--- many alike gaps, which would otherwise crowd out a single one.
+local function take_gap(self, gaps, results)
+    local best, best_key, least = nil, nil, math.huge
+    for i, gap in ipairs(gaps) do
+        local key = ("gap %s %s"):format(results[gap[1]], results[gap[2]])
+        local count = (self.seen[key] or 0) + self.shared.random:int(0, 99) / 100
+        if count < least then best, best_key, least = i, key, count end
+    end
+    self.seen[best_key] = (self.seen[best_key] or 0) + 1
+    return table.unpack(table.remove(gaps, best))
+end
+
 --- Calls `outcome_at` with each value, and then with the neighbours between which its result changes. Returns those.
 ---@param values integer[] In ascending order.
 ---@param outcome_at fun(value: integer): string
@@ -250,7 +289,7 @@ local function sweep(self, values, outcome_at)
     end
     local left = BISECTIONS_MAX
     while gaps[1] and left > 0 do
-        local low, high = table.unpack(table.remove(gaps, self.shared.random:int(1, #gaps)))
+        local low, high = take_gap(self, gaps, results)
         local last = high
         if high - low > 1 then
             left = left - 1

@@ -14,6 +14,7 @@ local OBJECTS = collections.set_of "ask tx req place seat order event row usher 
 ---@field clues Clues
 ---@field is_random boolean Whether the code mentions random numbers.
 ---@field reads_dates boolean Whether it mentions the start or the attributes of an event.
+---@field reads_data boolean Whether it reads stored data.
 ---@field words Pool
 ---@field fields Pool What could be a field of metadata.
 ---@field attributes Pool
@@ -49,7 +50,7 @@ local function fields_in(clues)
 end
 
 local function roles_in(clues)
-    local roles = {}
+    local roles = clues:all "roles%.([%a_][%w_]*)"
     for line in clues.code:gmatch "[^\n]+" do
         if line:find "role" or line:find "exempt" then collections.append(roles, clues_of { line }.words) end
     end
@@ -67,7 +68,7 @@ return function(changed, sources)
     local terms = { clues = clues, words = pool(function(of) return of.words end), fields = pool(fields_in),
         attributes = pool(function(of) return of.attributes end), roles = pool(roles_in), keys = pool(keys_in),
         numbers = pool(numbers_in), dates = {}, is_random = clues:mention "random",
-        reads_dates = clues:mention("%.start", "attributes") }
+        reads_dates = clues:mention("%.start", "attributes"), reads_data = clues:mention ":get%f[^%w_]" }
     if not clues:mention "metadata" then terms.fields = { all = {}, changed = {} } end
     local values = { 0, 1, 2, 3, 5, 10, 100, 1000, 100000 }
     local spans = { MINUTE_MS, 20 * MINUTE_MS, HOUR_MS, 5 * HOUR_MS, DAY_MS, 4 * DAY_MS, 20 * DAY_MS, 90 * DAY_MS,

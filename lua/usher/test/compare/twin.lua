@@ -17,6 +17,8 @@ local json = core.json
 ---@field at? integer
 ---@field parts? Part[] What `words` was drawn from.
 ---@field command? table The declaration by which it was drawn.
+---@field seed? integer|false Of its random numbers. With false, they continue those of the step before, as in a spec.
+---@field overrides? string The rule that would have rejected it without `--override`.
 ---@field is_guess? boolean It has data of a guessed shape, so an error that follows is not the policy's fault.
 
 ---@class Outcome
@@ -52,7 +54,7 @@ local Twin = {}
 Twin.__index = Twin
 
 local ADMIN = { name = "test", access = "admin" }
-local TRIALS_FIRST, TRIALS_MAX, SIGMAS_TO_GO_ON, SIGMAS = 20, 400, 2, 6
+local TRIALS_FIRST, TRIALS_FOR_PERCENT, TRIALS_MAX, UNEQUAL_FIRST, SIGMAS = 20, 400, 1000, 12, 6
 
 local function side_of(venue, version)
     local options = collections.copy(venue)
@@ -148,10 +150,15 @@ local function resolved(self, step)
     return words
 end
 
+local function seed_of(self, step)
+    if step.seed == nil then return self.state.depth + 1 end
+    return step.seed
+end
+
 ---@return Outcome
 local function run(side, vm, step, words, now, seed)
     local store = side.store
-    vm:seed(seed)
+    if seed then vm:seed(seed) end
     side.now = step.at or now
     if step.at then
         local ok, problem = pcall(store.expire, store, vm, step.at, true)
@@ -188,7 +195,7 @@ local function has_failed(outcome) return outcome.text == "INTERNAL" end
 ---@param step TwinStep
 ---@return Outcome old, Difference?, Outcome new
 function Twin:play(step)
-    local words, mark, seed = resolved(self, step), self:mark(), self.state.depth + 1
+    local words, mark, seed = resolved(self, step), self:mark(), seed_of(self, step)
     local old, new = run_both(self, step, words, seed)
     if old.text == new.text and old.effects == new.effects and old.message == new.message and old.hint == new.hint then
         if old.ok then advance(self, step) else self:undo(mark) end
@@ -236,7 +243,7 @@ end
 ---@return boolean differs
 ---@return boolean fails Whether it raises an error only in `vm`.
 function Twin:differs_in(step, vm)
-    local words, mark, seed, now = resolved(self, step), self:mark(), self.state.depth + 1, self.state.now
+    local words, mark, seed, now = resolved(self, step), self:mark(), seed_of(self, step), self.state.now
     local old, new = self.sides[1], self.sides[2]
     local outcomes = { run(old, vm, step, words, now, seed), run(new, new.vm, step, words, now, seed) }
     local difference = facts.difference(self.sides, outcomes)
@@ -244,10 +251,14 @@ function Twin:differs_in(step, vm)
     return difference ~= nil, has_failed(outcomes[1]) and not has_failed(outcomes[2])
 end
 
---- Returns by how many standard deviations two counts of `trials` are apart.
-local function sigmas(a, b, trials)
-    local share = (a + b) / (2 * trials)
-    return a == b and 0 or math.abs(a - b) / math.sqrt(2 * trials * share * (1 - share))
+--- Returns by how many standard deviations the trials in which the sides were unequal lean to one of them (McNemar's
+--- test). Trials with equal results say nothing, because both sides have the same random numbers.
+local function sigmas(lead, unequal) return unequal == 0 and 0 or math.abs(lead) / math.sqrt(unequal) end
+
+--- Tells whether further trials are unlikely to prove other odds: the sides are rarely unequal, or in both directions.
+local function is_hopeless(lead, unequal, trials)
+    if unequal >= UNEQUAL_FIRST then return sigmas(lead, unequal) < math.min(math.sqrt(unequal) / 5, 2) end
+    return (unequal + 2) * TRIALS_MAX < trials * SIGMAS ^ 2
 end
 
 --- Repeats the next step with other random numbers, to tell a difference between the policies from chance. It changes
@@ -258,17 +269,19 @@ end
 ---@return boolean is_real
 ---@return { old: integer, new: integer }? percent How often the fact has its old value, unless that is certain.
 function Twin:confirm(step, difference, is_random)
-    local words, mark, in_old, in_new, is_certain = resolved(self, step), self:mark(), 0, 0, true
+    local words, mark, is_certain = resolved(self, step), self:mark(), true
+    local in_old, in_new, unequal = 0, 0, 0
     for trial = 1, TRIALS_MAX do
         local old, new = facts.values(self.sides, { run_both(self, step, words, -trial) }, difference)
         self:undo(mark)
         if old == difference.old then in_old = in_old + 1 end
         if new == difference.old then in_new = in_new + 1 end
+        if (old == difference.old) ~= (new == difference.old) then unequal = unequal + 1 end
         is_certain = is_certain and old == difference.old and new == difference.new
         if is_certain and (trial >= TRIALS_FIRST or not is_random) then return true end
-        if trial % TRIALS_FIRST == 0 and sigmas(in_old, in_new, trial) < SIGMAS_TO_GO_ON then break end
-        if trial == TRIALS_MAX and sigmas(in_old, in_new, trial) > SIGMAS then
-            return true, { old = in_old * 100 // trial, new = in_new * 100 // trial }
+        if is_hopeless(in_old - in_new, unequal, trial) then break end
+        if trial >= TRIALS_FOR_PERCENT and sigmas(in_old - in_new, unequal) > SIGMAS then
+            return true, { old = (in_old * 100 + trial // 2) // trial, new = (in_new * 100 + trial // 2) // trial }
         end
     end
     self.has_chance = true

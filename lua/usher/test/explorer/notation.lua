@@ -27,6 +27,7 @@ function M.literal(value)
     end
     table.sort(parts)
     for i = #value, 1, -1 do table.insert(parts, 1, M.literal(value[i])) end
+    if not parts[1] then return "{}" end
     return "{ " .. table.concat(parts, ", ") .. " }"
 end
 
