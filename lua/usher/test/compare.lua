@@ -3,6 +3,7 @@ local changes = require "usher.test.compare.changes"
 local collections = require "base.collections"
 local core = require "usher.test.core"
 local examples = require "usher.test.compare.examples"
+local interruptibly = require "usher.test.compare.interruptibly"
 local Random = require "usher.test.random"
 local report = require "usher.test.compare.report"
 local Search = require "usher.test.compare.search"
@@ -93,21 +94,13 @@ local function comparison_of(options, hunks, terms, result)
     return shared
 end
 
---- Calls `make`, and interrupts it when the time is up. Building a venue takes no notice of time itself.
-local function interruptibly(shared, options, make)
-    if not options.seconds then return make() end
-    debug.sethook(shared.check_time, "", 1000)
-    local _ <close> = setmetatable({}, { __close = function() debug.sethook() end })
-    return make()
-end
-
 --- Sets up the venues, and searches each a little, so that a comparison which is cut short has found what is obvious.
 local function open_venues(shared, options, makers, searches, result)
     local function open(make)
-        local venue = interruptibly(shared, options, make)
+        local venue = interruptibly(shared.check_time, make)
         if not venue then return end
         for name, known in pairs(shared.known) do collections.append(known, venue[name]) end
-        local search = interruptibly(shared, options, function()
+        local search = interruptibly(shared.check_time, function()
             return Search.new(shared, venue, options.old, options.new)
         end)
         searches[#searches + 1] = search

@@ -2,6 +2,7 @@
 local changes = require "usher.test.compare.changes"
 local collections = require "base.collections"
 local core = require "usher.test.core"
+local interruptibly = require "usher.test.compare.interruptibly"
 local policies = require "usher.test.policies"
 local sequences = require "usher.test.sequences"
 local smaller_houses = require "usher.test.compare.smaller_houses"
@@ -200,7 +201,7 @@ end
 local function cost_of(witness)
     local words = 0
     for _, step in ipairs(witness.moves) do words = words + #(step.words or {}) end
-    return (witness.is_mixed and 1000 or 0) + 10 * #witness.moves + words / 4 + (USUAL[verb_of(witness)] or 3)
+    return (witness.is_mixed and 1000 or 0) + 10 * #witness.moves + words / 4 + (USUAL[verb_of(witness)] or 8)
         + (witness.search.venue.house.charts and 5 or 0)
 end
 
@@ -235,8 +236,9 @@ end
 
 --- Returns an example in as small a house as it needs.
 local function in_small_house(example, options, is_late)
+    local function check_time() assert(not is_late()) end
     local function try(house)
-        local twin = Twin.new(house, options.old, options.new)
+        local twin = interruptibly(check_time, function() return Twin.new(house, options.old, options.new) end)
         return alike(example, { twin = twin, start = twin:mark(), venue = { house = house } }, example.moves)
     end
     local tries_left = (options.new.plugins or {})[1] and 1 or math.huge -- Plugins install slowly.
