@@ -85,21 +85,14 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "candidate?", "integer", "The candidate's version, if it is a stored one." },
     { "requests", "integer", "The number of replayed requests that ran the policy or a plugin." },
     { "same", "integer", "The number of those in which no difference was found." },
-    { "unaffected", "integer", "The number of further requests that ran neither, and showed no difference." },
     { "refused_now", "Tally", "Requests that succeeded and would now be rejected." },
     { "granted_now", "Tally", "Requests that were rejected and would now succeed." },
     { "other_seats", "Tally", "Requests that would get different seats." },
     { "other_price", "Tally", "Requests that would get a different price." },
     { "other_hold", "Tally", "Holds that would last for a different time." },
-    { "other_ledger", "Tally", "Requests that would pay, refund or keep a different amount." },
-    { "other_data", "Tally", "Requests that would leave different keys, records, metadata or blocked seats." },
-    { "other_jobs", "Tally", "Requests that would enqueue different jobs." },
-    { "other_messages", "Tally", "Requests that would emit different messages." },
     { "price_before", "money", "What the requests in `other_price` originally cost." },
     { "sales", "integer", "The number of purchases. A hold and its confirmation are one." },
     { "sales_refused", "integer", "The number of those whose hold or booking would now be rejected." },
-    { "holds", "integer", "The number of requests that held seats." },
-    { "holds_refused", "integer", "The number of those that would now be rejected." },
     { "other_refusal", "integer", "The number of requests that would be rejected with a different code." },
     { "policy_failed", "integer", "The number of requests for which the candidate raised an error." },
     { "new_failures", "integer", "The number of those errors that do not occur without the candidate." },
@@ -116,12 +109,19 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "to_time", "time", "The time of the last request." },
     { "rules", "RuleTally[]", "The newly rejected requests by rule, most frequent first." },
     { "examples", "RehearsalExample[]", "About 20 requests with a different result, with one of each kind." },
-    { "warning?", "string", "A likely mistake that did not make a request fail." },
-    { "lines_run?", "string[]", "With `--quick`: the lines of the policy and the plugins that ran, as `FILE:LINE`." },
     { "elapsed_ms", "integer", "How long the replay worked." },
     { "serving", "table<string, Latency>", "The node's response times `before` and `during` the rehearsal." },
     { "sample_sold?", "boolean", "With `--quick`: whether a guest or a client could buy a seat in the sample, "
         .. "and no client's confirmation was rejected." },
+    { "unaffected", "integer", "The number of further requests that ran neither, and showed no difference." },
+    { "other_ledger", "Tally", "Requests that would pay, refund or keep a different amount." },
+    { "other_data", "Tally", "Requests that would leave different keys, records, metadata or blocked seats." },
+    { "other_jobs", "Tally", "Requests that would enqueue different jobs." },
+    { "other_messages", "Tally", "Requests that would emit different messages." },
+    { "holds", "integer", "The number of requests that held seats." },
+    { "holds_refused", "integer", "The number of those that would now be rejected." },
+    { "warning?", "string", "A likely mistake that did not make a request fail." },
+    { "lines_run?", "string[]", "With `--quick`: the lines of the policy and the plugins that ran, as `FILE:LINE`." },
 })
 
 object("RehearsalSample", "The first error in purchases of one seat with the candidate, or empty. A rejection counts "
@@ -172,8 +172,6 @@ object("RuleTally", "The requests that one rule would reject.", {
 object("RehearsalExample", "A request that the candidate policy would decide differently.", {
     { "index", "integer", "The request's log index." },
     { "command", "string", "The request as a command line. Long ones are cut off." },
-    { "kind?", "string", "The field of the report that counts it, such as `other_data`." },
-    { "change?", "string", "The first difference in the ledger, the stored data, the jobs or the messages." },
     { "was", "'granted'|ErrorCode", "The original result." },
     { "now", "'granted'|ErrorCode", "The result with the candidate." },
     { "rule?", "string", "The rule that would reject the request." },
@@ -181,6 +179,8 @@ object("RehearsalExample", "A request that the candidate policy would decide dif
     { "seats", "integer", "The number of seats affected." },
     { "money", "money", "The change in revenue." },
     { "money_before", "money", "The request's original revenue." },
+    { "kind?", "string", "The field of the report that counts it, such as `other_data`." },
+    { "change?", "string", "The first difference in the ledger, the stored data, the jobs or the messages." },
 })
 
 object("Latency", "Response times that were measured with probe requests.", {
