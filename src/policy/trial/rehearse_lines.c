@@ -23,13 +23,21 @@ static void add_line(struct lines_run *l, const lua_Debug *at)
     }
 }
 
+/* Built-in commands use the other libraries too, so a line of those shows nothing about a policy.
+ */
+static bool is_policy_file(const char *name)
+{
+    return !blame_is_builtin(name) || strncmp(name, "usher/rules", strlen("usher/rules")) == 0 ||
+           strcmp(name, "usher/scores.lua") == 0;
+}
+
 static void on_line(lua_State *L, lua_Debug *event, void *arg)
 {
     struct lines_run *l = arg;
     if (event->event != LUA_HOOKLINE || lua_getinfo(L, "S", event) == 0) {
         return;
     }
-    l->has_run |= !vm_is_engine_file(event->short_src);
+    l->has_run |= is_policy_file(event->short_src);
     if (l->lists && !blame_is_builtin(event->short_src)) {
         add_line(l, event);
     }
