@@ -5,11 +5,13 @@ local gate = require "console.gate"
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
+local text_width = require "console.output.text_width"
 local verdict = require "node.rehearsal.verdict"
 
 local M = {}
 
 local EVENTS_MAX, SPEC_BYTES_MAX, PROGRESS_MS, PIPED_PROGRESS_MS = 200, 1 << 20, 200, 3000
+local COLUMNS_MIN = 20
 local SLOWDOWN_MAX = 10 -- On a machine that is busier still, the comparison takes longer, and does not do less.
 
 ---@type FormArgument
@@ -94,6 +96,16 @@ local function progress_line()
     end, erase
 end
 
+--- Wraps the sentences of a report for a terminal. The lines for a spec, which are indented by five, stay as they are.
+local function wrapped(report, columns)
+    return (report:gsub("[^\n]+", function(line)
+        if line:find "^     " or text_width.of(line) <= columns then return nil end
+        local lead = line:match "^%d+%. " or line:match "^   %a+: +" or ""
+        local lines = text_width.wrap(line:sub(#lead + 1), math.max(columns - #lead, COLUMNS_MIN))
+        return lead .. table.concat(lines, "\n" .. (" "):rep(#lead))
+    end))
+end
+
 --- What to compare.
 ---@class ComparisonRequest
 ---@field old Version
@@ -105,8 +117,9 @@ end
 
 --- Returns the report of a comparison.
 ---@param request ComparisonRequest
+---@param out file* Where it will be written.
 ---@return string
-function M.report(request)
+function M.report(request, out)
     local started_ms, started_cpu = native.now_ms(), os.clock()
     local options = { old = request.old, new = request.new, specs = request.specs, ran = request.ran,
         moves = request.moves, cluster = request.ask and sample_of(request.ask) }
@@ -119,13 +132,14 @@ function M.report(request)
     local show, erase = progress_line()
     local _ <close> = setmetatable({}, { __close = erase })
     options.progress = show
-    return verdict.printable((host.require "usher.test.compare".run(options)))
+    local report = verdict.printable((host.require "usher.test.compare".run(options)))
+    return native.is_terminal(out) and wrapped(report, (native.terminal_size(out))) or report
 end
 
 --- Prints a comparison before a deployment. Whatever goes wrong in it, the deployment goes on.
 ---@param request_of fun(): ComparisonRequest
 function M.inform(request_of)
-    local ok, result = pcall(function() return M.report(request_of()) end)
+    local ok, result = pcall(function() return M.report(request_of(), io.stderr) end)
     if ok then return io.stderr:write(result) end
     local why = type(result) == "table" and result.message or tostring(result):match "[^\n]*"
     program.note(verdict.printable("the policies were not compared: " .. why))

@@ -3,6 +3,8 @@
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
+local terminal = require "spec.support.terminal"
+local uv = require "luv"
 
 local POLICY = [[
 local settings = require("usher.settings").declare { fare = { "int", default = 100 } }
@@ -50,6 +52,13 @@ describe("the comparison of policies", function()
     it("compares two paths without a cluster", function()
         local out = run("--at", "localhost:" .. cluster.free_port(), "policy", "diff", old, new, "--moves", "500")
         assert.matches("^%-%-%- policy.lua.*before: price is 200\n +now: +price is 300", out)
+    end)
+
+    it("wraps its sentences between words at a terminal", function()
+        local t = terminal.start({ cluster.usher, "policy", "diff", old, new, "--moves", "500" },
+            { dir = uv.cwd() .. "/" .. c.dir, width = 60, height = 80 })
+        finally(function() t:close() end)
+        assert.matches("in the venues of\nthe explorer; they differ", t:wait("Left out", 120))
     end)
 
     it("informs a deployment, and does not stop it", function()

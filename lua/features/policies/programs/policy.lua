@@ -272,7 +272,7 @@ local function diff_policies(o)
         io.stdout:flush()
         request.moves = asked.moves
         local out = is_text and io.stdout or io.stderr
-        out:write("\n", compare.report(request))
+        out:write("\n", compare.report(request, out))
     end
     if is_path(first) and is_path(second) then
         syntax.parse({ name = o.form.name, summary = "", args = { { "old", "file" }, { "new", "file" } } },

@@ -122,7 +122,8 @@ local function kind_of(reader, name, old, new)
     local kind, field = READERS[reader][1], name:gsub("%.%d+$", ""):match "[^.]*$"
     if not HAS_FIELDS[kind] then return kind end
     if WORDING[field] or is_sentence(old) and is_sentence(new) then return "wording" end
-    local has_other_form = kind == "response" and name == field and not (old and new) -- As a hold and a place in a queue.
+    -- A response without its price is of another kind, such as a place on the waiting list instead of a hold.
+    local has_other_form = kind == "response" and name == field and not (old and new)
     return MONEY[field] and not has_other_form and "money" or kind
 end
 
