@@ -27,10 +27,11 @@ end
 ---@param words string[]
 ---@return boolean
 function M.is_read(definition, words)
-    local facts, line = declared.command(definition.name), request_words.read(definition, words)
+    local facts = declared.command(definition.name)
     if facts.reads_with and M.has_flag(definition, words, facts.reads_with) then return true end
+    if not facts.reads then return false end
     if facts.reads == true and not facts.writes_with then return true end
-    local options = request_words.arguments_of(definition)
+    local line, options = request_words.read(definition, words), request_words.arguments_of(definition)
     for option in pairs(line.options) do
         if not options[option] or facts.writes_with and facts.writes_with[option] then return false end
     end

@@ -65,8 +65,10 @@ local running = setmetatable({}, { __gc = function(processes)
 end })
 
 local function environment(extra)
-    local env = {}
-    for name, value in pairs(uv.os_environ()) do
+    local env, inherited = {}, uv.os_environ()
+    -- A client keeps the command lines of its runs, which do not belong in the developer's home.
+    if not (extra and extra.HOME) then inherited.XDG_STATE_HOME = uv.cwd() .. "/build/tmp/state" end
+    for name, value in pairs(inherited) do
         if not (extra and extra[name]) then env[#env + 1] = name .. "=" .. value end
     end
     for name, value in pairs(extra or {}) do env[#env + 1] = name .. "=" .. value end

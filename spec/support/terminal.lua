@@ -28,8 +28,8 @@ function M.start(argv, options)
         width = options.width or 100, height = options.height or 30 }, Terminal)
     local words = {}
     for i, word in ipairs(argv) do words[i] = quote(word) end
-    local env = { "env", "-u", "NO_COLOR", "-u", "PAGER", "TERM=screen-256color", "LC_ALL=C.UTF-8", "TZ=UTC",
-        "XDG_CONFIG_HOME=/nonexistent" }
+    local env = { "env", "-u", "NO_COLOR", "-u", "PAGER", "-u", "XDG_STATE_HOME", "TERM=screen-256color",
+        "LC_ALL=C.UTF-8", "TZ=UTC", "XDG_CONFIG_HOME=/nonexistent" }
     for name, value in pairs(options.env or {}) do env[#env + 1] = quote(name .. "=" .. value) end
     -- The shell keeps running afterwards to show the program's exit status. Without the trap, Ctrl-C ends dash.
     local command = "trap : INT QUIT; " .. table.concat(env, " ") .. " " .. table.concat(words, " ") ..

@@ -10,7 +10,7 @@ local script_file = require "console.scripts.file"
 local script_run = require "console.scripts.run"
 
 local function run(o)
-    local line, _ <close> = kept_runs.recall(o, options.parse(o.words, o.word))
+    local line = kept_runs.recall(o, options.parse(o.words, o.word))
     cluster.resolve(o)
     local script = script_file.of_line(line)
     local printer = printers.new(o.format)

@@ -133,27 +133,32 @@ local function choose(o, run)
         :format(run, table.concat(found, ", ")), "name the cluster, or add the script and its arguments")
 end
 
---- Completes a line that has only --resume, and goes to the run's folder until the second result is closed. Unless
---- the user has named a cluster or a user, `o` gets those of the run. Other lines stay as they are.
+--- A console may share its process with a node, so it stays where it is.
+local function enter_folder(line, folder)
+    if folder == native.absolute_path "." then return end
+    local where = ("run %d was started in %s"):format(line.resume, folder)
+    if not line.word then program.fail("CONFLICT", where, "resume it in the shell") end
+    local is_there, why = native.change_folder(folder)
+    if not is_there then program.fail("IO", where .. ": " .. why, "add the script and its arguments") end
+end
+
+--- Completes a line that has only --resume, and goes to the run's folder. Unless the user has named a cluster or a
+--- user, `o` gets those of the run. Other lines stay as they are.
 ---@param o Invocation
 ---@param line RunCommandLine
----@return RunCommandLine, table?
+---@return RunCommandLine
 function M.recall(o, line)
     if line.words[1] then return line end
-    local kept, before = choose(o, line.resume), native.absolute_path "."
+    local kept = choose(o, line.resume)
     local is_same_cluster = not o.addresses or is_at(kept, o.addresses)
     if is_same_cluster and not o.password then o.user = o.user or kept.options.user end
     for _, key in ipairs { "file", "authority" } do o[key] = o[key] and native.absolute_path(o[key]) or o[key] end
     for _, key in ipairs(o.addresses and {} or CLUSTER_OPTIONS) do o[key] = o[key] or kept.options[key] end
-    local is_there, why = native.change_folder(kept.folder)
-    if not is_there then
-        program.fail("IO", ("run %d was started in %s: %s"):format(line.resume, kept.folder, why),
-            "add the script and its arguments")
-    end
+    enter_folder(line, kept.folder)
     program.note(("resuming run %d: %s"):format(line.resume, shown(kept)))
     line = require("console.scripts.options").parse(program.join(line.typed, kept.words), line.word)
     line.recalled = { has_input = kept.has_input, path = is_same_cluster and kept.path or nil }
-    return line, setmetatable({}, { __close = function() native.change_folder(before or ".") end })
+    return line
 end
 
 return M

@@ -76,7 +76,7 @@ end
 
 local function parse(form, words, word)
     local line = syntax.parse(form, words, { word = word }) --[[@as table]]
-    if not (line.args[1] or line.resume and word) then program.usage_error(line, "run needs SCRIPT.lua") end
+    if not (line.args[1] or line.resume) then program.usage_error(line, "run needs SCRIPT.lua") end
     line.typed, line.words, line.passed = words, line.args, {}
     for i = 2, (line.literal_from or #line.words + 1) - 1 do
         local name = program.split_option(line.words[i])

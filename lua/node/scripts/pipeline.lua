@@ -39,6 +39,7 @@ M.call_node = nil
 --- Takes the results of `host.call`.
 ---@return CommandOutcome
 function M.outcome_of(response, message, code, hint)
+    if not code then return { response = response } end
     return { response = response, message = message, code = code, hint = hint }
 end
 

@@ -340,6 +340,20 @@ describe("a script's run", function()
         assert.matches("^NOTFOUND .*add the script", (select(2, resume_elsewhere "")))
     end)
 
+    it("is resumed by its ID in a console of its folder", function()
+        local function console(cwd)
+            return process.run({ cluster.usher, "console", "--user", "ann" },
+                { cwd = cwd, input = "run --resume " .. id() .. "\n", env = env() })
+        end
+        save(CREDIT)
+        stop_at(2)
+        run(1)
+        stop_at(0)
+        assert.matches("resume it in the shell", (select(3, console "/")))
+        assert.equal(0, (console()))
+        assert.same({ CREDITED, CREDITED, CREDITED }, prices())
+    end)
+
     it("is forgotten by its machine after a week", function()
         save(CREDIT)
         stop_at(2)
