@@ -385,7 +385,7 @@ return {
     {
         name = "wrong-clock-chosen", breaks = "a leader hands over to a node whose clock is right",
         file = "src/cluster/log/leader_transfer.c",
-        from = "(clock_is_wrong(c, p) ? 4u : 0u)", to = "(p == NULL && clock_is_wrong(c, p) ? 4u : 0u)",
+        from = "(clock_is_wrong(c, p) ? UNFIT_CLOCK", to = "(p == NULL && clock_is_wrong(c, p) ? UNFIT_CLOCK",
         test = "test_handover", case = "test_stop_avoids_wrong_clock",
     },
     {

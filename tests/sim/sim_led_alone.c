@@ -48,6 +48,13 @@ static void work(struct sim_world *w, struct sim_clients *clients, unsigned step
     }
 }
 
+/* A wrong clock has moved the cluster's time ahead. The image's entries would then seem older than
+ * the growth, which is an exception in docs/concepts/safety.md. */
+static bool is_behind_cluster_time(struct sim_node *n)
+{
+    return n->env->ops->wall_ms(n->env) < store_time_ms(cluster_store(n->cluster));
+}
+
 /* Returns false if the image has not led. */
 static bool commit_alone(struct sim_world *w, struct sim_node *n)
 {
@@ -118,7 +125,7 @@ void drill_led_alone(struct sim_world *w, struct sim_clients *clients, struct me
     clients_resume(clients);
     members_grow(m);
     if (m->running_change || !sim_run_until(w->sim, WAIT_MS_MAX, world_settled, w) ||
-        voters_count(world_leader(w)->cluster) < 3) {
+        voters_count(world_leader(w)->cluster) < 3 || is_behind_cluster_time(n)) {
         return;
     }
     world_crash(n, SIM_KILL);
