@@ -100,11 +100,10 @@ function M.day_column(definition)
     return rows and (declared.command(definition.name).day or declared_types.first_time(rows))
 end
 
---- A command that has --limit but no pages keeps it, because the client could not get the other rows.
+--- A command that has --limit but no --after keeps it. For `log`, it says which entries the list has.
 local function limit_of(definition, words)
     local options = request_words.arguments_of(definition)
-    local has_pages = options["--after"] or (definition.response or ""):find "%f[%w]More%f[%W]"
-    if options["--limit"] and not has_pages then return nil end
+    if options["--limit"] and not options["--after"] then return nil end
     local found
     for _, item in ipairs(request_words.read(definition, words, request_words.WITH_VALUE).items) do
         if item.option == "--limit" then

@@ -6,13 +6,14 @@ local host = require "base.host"
 local printers = require "console.output.printer"
 local program = require "console.program"
 local rehearsal_text = require "console.output.rehearsal_text"
+local safe_text = require "base.safe_text"
 
 local M = {}
 
 local LISTED_MAX = 20
 
 --- A plugin's data must not send escape sequences to the terminal.
-local function note(format, ...) program.note((format:format(...):gsub("%c", "?"):gsub("\194[\128-\159]", "?"))) end
+local function note(format, ...) program.note(safe_text.line(format:format(...))) end
 
 local function shown(value) return value == nil and "nothing" or host.json.encode(value) end
 

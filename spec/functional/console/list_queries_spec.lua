@@ -14,6 +14,10 @@ local POLICY = [[return policy { price = function(_, _, at) return 100 * tonumbe
         command { name = "top", read = "local", options = { { "sort", "string" }, { "limit", "int" } },
             run = function(_, req) return { { got = req.sort, n = req.limit }, { got = "other", n = 0 } } end },
         command { name = "nested", read = "local", run = function() return { rows = { { n = 2 }, { n = 1 } } } end },
+        command { name = "endless", read = "local", options = { { "after", "int" } }, run = function(_, req)
+            local n = (req.after or 0) + 1
+            return { { n = n }, { more = true, next = "endless --after " .. n } }
+        end },
     } }]]
 
 local SALES = [[
@@ -101,6 +105,10 @@ describe("a list", function()
         assert.equal("", select(2, shared.run(words_of "events --sort event --limit 4")))
     end)
 
+    it("lets `log` read as many entries as its own --limit says", function()
+        assert.matches("^%d+$", column("index", "log --limit 500 --filter what~maria.lopez"))
+    end)
+
     it("keeps the JSON of its rows", function()
         assert.equal(must("orders", "-w", "json"), must("orders", "--filter", "order!=", "-w", "json"))
     end)
@@ -164,6 +172,26 @@ describe("a list", function()
         assert.equal(must("ledger", "--owed", "-w", "csv"), shared.read(dir .. "/b"))
         assert.equal(REFUNDS, #json.decode(shared.read(dir .. "/c")))
         assert.is_true(json.decode(shared.read(dir .. "/d"))[6].more)
+    end)
+
+    it("shows its progress, and ends at Ctrl-C without ending the session", function()
+        t = terminal.start({ shared.usher, "endless", "--sort", "-n", "--limit", "1" },
+            { dir = dir, env = { USHER_ADDR = c:addresses() } })
+        t:wait "reading rows: "
+        t:press "C-c"
+        assert.matches("^%u+ interrupted\n%[ended 1]\n$", t:wait "[ended")
+        t:close()
+        open_console()
+        t:line "kept = 41"
+        t:line "endless --filter n<0"
+        t:wait "reading rows: "
+        t:interrupt "interrupted"
+        t:line "kept + 1"
+        t:wait "\n42\n"
+    end)
+
+    it("stops reading at its limit if it is only filtered", function()
+        assert.equal("4 5", column("n", "endless --filter n>3 --limit 2"))
     end)
 
     it("keeps its deciding column at 80 columns, and names those that it lacks", function()

@@ -20,6 +20,7 @@ local program = require "console.program"
 local project = require "console.projects.project"
 local rehearsal_text = require "console.output.rehearsal_text"
 local rehearsal_verdict = require "node.rehearsal.verdict"
+local safe_text = require "base.safe_text"
 local setting_text = require "features.plugins.setting_text"
 local sources = require "features.sharing.source"
 local specs = require "console.projects.specs"
@@ -76,7 +77,7 @@ local function check(source) return program.amending(program.as_failure, load_lo
 local function print_list(out, heading, list)
     for i, line in ipairs(list or {}) do
         -- A plugin must not send escape sequences to the terminal.
-        out:write(i == 1 and heading or "", "  - ", (line:gsub("%c", "?")), "\n")
+        out:write(i == 1 and heading or "", "  - ", safe_text.line(line), "\n")
     end
 end
 
