@@ -35,8 +35,8 @@ local mutants = {
     {
         name = "move-reprices-others", breaks = "only a ticket that is moved gets today's price",
         file = "src/policy/tx/orders/prices/move_price.c",
-        from = "price_of_staying(L, &old, pairs.old[i], &old_quote,",
-        to = "price_of_staying(L, t, i, &old_quote,",
+        from = "is_correction)) {\n            ticket->price = price_of_staying(L, &old, pairs.old[i], &old_quote,",
+        to = "is_correction)) {\n            ticket->price = price_of_staying(L, t, i, &old_quote,",
     },
     {
         name = "split-repeats-order-fee", breaks = "a split leaves fixed fees with the original order",
