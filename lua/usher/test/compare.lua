@@ -44,6 +44,7 @@ local M = {}
 
 local MOVES, MOVES_PER_LINE, FIRST_MOVES, EXAMPLES_MAX = 150000, 2500, 300, 6
 local SECONDS = { venues = 4, search = 7.5, causes = 8.5, examples = 9.2 } -- When each part must have ended.
+local STEPS_PER_WITNESS = 20 -- About what it takes to find a difference's causes, and its share of the examples.
 local OVER = "the comparison's time or moves are used up"
 local UNSEEN = "routes, scripts and what jobs do when they run"
 
@@ -82,7 +83,9 @@ local function comparison_of(options, hunks, terms, result)
         end
     end
     function shared.check_time()
-        result.is_cut = is_past(options, SECONDS.search)
+        -- The search leaves as much time as explaining its findings takes at its own speed, but at most a third.
+        local share = math.min(STEPS_PER_WITNESS * #shared.witnesses / (shared.steps + 1), 1 / 3)
+        result.is_cut = is_past(options, SECONDS.search * (1 - share))
         if result.is_cut then error(OVER, 0) end
         if options.progress then options.progress(shared.steps, shared.witnesses[1] ~= nil) end
     end

@@ -302,13 +302,16 @@ function M.of(witnesses, hunks, options, count, is_late)
     local chosen, examples = collections.join(firsts, further), {}
     for i = 1, math.min(#chosen, count) do
         local example = shortest(chosen[i], hunks, options, is_late)
-        example = example and in_small_house(example, options, is_late)
-        if example and chosen[i].search.shared.terms.is_random and not example.percent then
-            example.seed = seed_for(example, is_late)
-        end
         local key = example and ("%s %s"):format(sort_of(example), changes.places(example.causes))
         if example and not is_shown[key] then
             example.verbs, is_shown[key], examples[#examples + 1] = chosen[i].verbs, true, example
+        end
+    end
+    for i, example in ipairs(examples) do -- If time is short, a small house matters less than short requests.
+        examples[i] = in_small_house(example, options, is_late)
+        examples[i].verbs = example.verbs
+        if example.search.shared.terms.is_random and not example.percent then
+            examples[i].seed = seed_for(examples[i], is_late)
         end
     end
     return examples, math.max(#chosen - count, 0)

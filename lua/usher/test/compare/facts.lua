@@ -134,7 +134,8 @@ local function differing(old, new)
         for name in pairs(facts) do
             if old[name] ~= new[name] and not rank[name] then
                 local field = name:gsub("^%$%d+%.", ""):gsub("%.%d+%.", ".")
-                names[#names + 1], rank[name] = name, old[name] and new[name] and FIRST[field] or 10 + #name
+                local is_telling = old[name] and new[name] or not MONEY[field:match "[^.]*$"]
+                names[#names + 1], rank[name] = name, is_telling and FIRST[field] or 10 + #name
             end
         end
     end
