@@ -1,4 +1,4 @@
---- Implements `script.arguments`. In a declared argument or option, element 1 is the name and element 2 is the type.
+--- Implements `script.arguments`.
 local reject = require("base.errors").reject
 local request_words = require "base.request_words"
 local rows = require "base.cells.rows"
@@ -10,44 +10,41 @@ local TYPES = {
     bool = function() return true end,
 }
 local EXPECTED = { int = "a whole number", file = "the text of a file; write @FILE" }
+local MISSING = "the argument %s is missing"
 
---- Returns how a script's argument or option appears in its usage line, such as "@FILE" or "--limit N".
-local function label(argument, is_option)
-    local name, value_type = argument[1], argument[2]
-    -- The placeholder stands for the value, like the N in "--limit N". A script can set it with the field `meta`.
-    local placeholder = argument.meta or name:upper()
-    if not is_option then return value_type == "file" and "@" .. placeholder or placeholder end
-    return "--" .. name .. (value_type == "bool" and "" or " " .. placeholder)
+--- Returns a definition for request_words.lua. Its `label` is how the usage shows it, such as "@FILE" or "--limit N".
+---@param given ScriptArgument|table
+local function definition_of(given, is_option)
+    if type(given) ~= "table" or type(given[1]) ~= "string" or not TYPES[given[2]] then
+        error('declare an argument as { "NAME", "string" }; the other types are int, bool and file', 3)
+    end
+    local name, value_type, placeholder = given[1], given[2], given.meta or given[1]:upper()
+    local label = value_type == "file" and "@" .. placeholder or placeholder
+    if is_option then label = "--" .. name .. (value_type == "bool" and "" or " " .. placeholder) end
+    return { name = name, type = value_type, key = name:gsub("-", "_"), label = label, help = given.help,
+        default = given.default, is_optional = is_option or given.optional or given.default ~= nil }
 end
 
---- Returns the usage line and the full help text of the script `name`, from the declaration of its arguments.
-local function help_text(name, declaration)
+--- Returns the usage line and the full help text of the script `name`.
+local function help_text(name, summary, arguments)
     local usage, lines = { "usage: usher run [--dry-run]", name }, {}
-    for _, group in ipairs { "args", "options" } do
-        for _, argument in ipairs(declaration[group] or {}) do
-            local shown = label(argument, group == "options")
-            local optional = group == "options" or argument.optional or argument.default ~= nil
-            usage[#usage + 1] = optional and "[" .. shown .. "]" or shown
-            lines[#lines + 1] = ("  %-20s %s%s\n"):format(shown, argument.help or "",
-                argument.default ~= nil and (" (default: %s)"):format(argument.default) or "")
-        end
+    for i, argument in ipairs(arguments) do
+        usage[#usage + 1] = argument.is_optional and "[" .. argument.label .. "]" or argument.label
+        lines[i] = ("  %-20s %s%s\n"):format(argument.label, argument.help or "",
+            argument.default ~= nil and (" (default: %s)"):format(argument.default) or "")
     end
     local line = table.concat(usage, " ")
-    return line, ("%s\n%s\n%s"):format(line, declaration.summary or "", table.concat(lines))
+    return line, ("%s\n%s\n%s"):format(line, summary or "", table.concat(lines))
 end
 
---- Returns the items of the line, and the options. After the `--` that `run` has taken out before the word at
---- `literal_from`, only the script's own options are options, because that is how one such as --yes reaches it.
-local function match(words, declaration, literal_from)
-    local options = {}
-    for _, option in ipairs(declaration.options or {}) do
-        options["--" .. option[1]:gsub("_", "-")] = { name = option[1], type = option[2], table.unpack(option) }
-    end
-    return request_words.match(words, 1, declaration.args or {}, function(name, line)
+--- After the `--` that `run` has taken out before the word at `literal_from`, only the script's own options are
+--- options, because that is how one such as --yes reaches it.
+local function items_of(words, positionals, options, literal_from)
+    return request_words.match(words, 1, positionals, function(name, line)
         local previous = line.items[#line.items]
         local may_be_unknown = (previous and previous.position or 0) + 1 < literal_from
         return options[name] or may_be_unknown and name:find "^%-%-%a[%w-]*$" and request_words.FLAG
-    end).items, options
+    end).items
 end
 
 local function value_of(item, options, usage)
@@ -59,23 +56,20 @@ local function value_of(item, options, usage)
         reject("BADARG", "--dry-run must come before the script's name; nothing was done", usage)
     elseif not argument then
         reject("BADARG", name and "the script has no option " .. name or "the script got too many arguments", usage)
-    elseif name and item.is_bare ~= (argument[2] == "bool") then
+    elseif name and item.is_bare ~= (argument.type == "bool") then
         reject("BADARG", name .. (item.is_bare and " needs a value" or " takes no value"), usage)
     end
-    return TYPES[argument[2]](item.text)
-        or reject("BADARG", ("%s must be %s"):format(name or label(argument), EXPECTED[argument[2]]), usage)
+    return TYPES[argument.type](item.text)
+        or reject("BADARG", ("%s must be %s"):format(name or argument.label, EXPECTED[argument.type]), usage)
 end
 
-local function add_defaults(values, declaration, usage)
+local function add_defaults(values, arguments, usage)
     local left_out = {}
     require("node.scripts.nil_keys").left_out[values] = left_out
-    for _, group in ipairs { "args", "options" } do
-        for _, argument in ipairs(declaration[group] or {}) do
-            local key = argument[1]:gsub("-", "_")
-            if values[key] == nil then values[key], left_out[key] = argument.default, true end
-            if values[key] == nil and group == "args" and not argument.optional then
-                reject("BADARG", ("the argument %s is missing"):format(label(argument)), usage)
-            end
+    for _, argument in ipairs(arguments) do
+        if values[argument.key] == nil then
+            if not argument.is_optional then reject("BADARG", MISSING:format(argument.label), usage) end
+            values[argument.key], left_out[argument.key] = argument.default, true
         end
     end
     return values
@@ -86,27 +80,26 @@ end
 ---@param declaration ScriptDeclaration
 ---@return table<string, any>
 return function(context, declaration)
-    for _, group in ipairs { "args", "options" } do
-        for _, argument in ipairs(declaration[group] or {}) do
-            if type(argument) ~= "table" or type(argument[1]) ~= "string" or not TYPES[argument[2]] then
-                error('declare an argument as { "NAME", "string" }; the other types are int, bool and file', 2)
-            end
-        end
+    local positionals, options = {}, {}
+    for i, given in ipairs(declaration.args or {}) do positionals[i] = definition_of(given, false) end
+    local arguments = { table.unpack(positionals) }
+    for _, given in ipairs(declaration.options or {}) do
+        local option = definition_of(given, true)
+        local name = "--" .. option.name:gsub("_", "-")
+        arguments[#arguments + 1], options[name], context.journal.run.declared[name] = option, option, true
     end
     local words, values, literal_from = context.globals.arg, {}, context.options.literal_from or math.huge
-    local usage, help = help_text(words[0], declaration)
-    local items, options = match(words, declaration, literal_from)
-    for name in pairs(options) do context.journal.run.declared[name] = true end
+    local usage, help = help_text(words[0], declaration.summary, arguments)
     for _, word in ipairs(words) do
         if word == "--help" or word == "-h" then
             context.host.emit("out", help, "")
             context.host.exit(0)
         end
     end
-    for _, item in ipairs(items) do
+    for _, item in ipairs(items_of(words, positionals, options, literal_from)) do
         if item.position >= literal_from then item.is_literal = true end
         local value = value_of(item, options, usage)
-        values[item.argument[1]:gsub("-", "_")] = value
+        values[item.argument.key] = value
     end
-    return add_defaults(values, declaration, usage)
+    return add_defaults(values, arguments, usage)
 end

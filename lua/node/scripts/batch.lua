@@ -1,5 +1,6 @@
 --- Implements `script.batch`, which runs commands in order, and sends consecutive writes together.
 local adapt = require("node.scripts.order_fields").adapt
+local must = require("base.errors").must
 local of_list = require("node.scripts.command_words").of_list
 local page_reader = require "node.scripts.page_reader"
 local pipeline = require "node.scripts.pipeline"
@@ -31,29 +32,22 @@ end
 --- for example during an election, are sent again with the same request IDs for up to RETRY_MS.
 local function send_writes(context, writes, is_brief)
     local outcomes, deadline = {}, context.host.now() + RETRY_MS
-    -- A retry sends only some of the commands. This table maps a command's index in the retry to its original index.
-    local positions = {} -- Empty during the first attempt, when each command still has its original index.
-    while #writes > 0 do
-        local responses, message, code = context.send_batch(writes, is_brief)
-        if not responses then error({ code = code, message = message }, 0) end
-        for _, outcome in ipairs(responses) do
-            local at = positions[outcome.position] or outcome.position
+    local sent, places = writes, {} -- A retry has only some of the writes, whose indexes are in `places`.
+    while true do
+        for _, outcome in ipairs(must(context.send_batch(sent, is_brief))) do
+            local at = places[outcome.position] or outcome.position
             -- UNKNOWN means that the command may have been applied. Keep that outcome if the retry fails with a
             -- temporary error, because the new error could suggest that the command had no effect.
             local was_unknown = outcomes[at] and outcomes[at].code == "UNKNOWN"
             if not (was_unknown and TEMPORARY[outcome.code]) then outcomes[at] = outcome end
         end
-        local again, again_positions = {}, {}
-        if context.host.now() < deadline then -- Collect the commands to retry.
-            for i = 1, #writes do
-                local at = positions[i] or i
-                if TEMPORARY[outcomes[at].code] then again[#again + 1], again_positions[#again + 1] = writes[i], at end
-            end
+        sent, places = {}, {}
+        for i = 1, #writes do
+            if TEMPORARY[outcomes[i].code] then sent[#sent + 1], places[#sent + 1] = writes[i], i end
         end
-        writes, positions = again, again_positions
-        if #writes > 0 then context.host.sleep(RETRY_PAUSE_MS) end
+        if not sent[1] or context.host.now() >= deadline then return outcomes end
+        context.host.sleep(RETRY_PAUSE_MS)
     end
-    return outcomes
 end
 
 --- Call it in a tail call. Returns the failures.

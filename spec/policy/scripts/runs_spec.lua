@@ -193,6 +193,8 @@ describe("a script's run", function()
             ['for _ in script.units("n", { {} }) do end'] = "a unit's key",
             ['for _ in script.units("n", { { id = 1, f = print } }) do end'] = "plain data",
             ['for _ in script.units("a", { 1 }) do for _ in script.units("b", { 1 }) do end end'] = "other units",
+            ['script.arguments { args = { { "n", "float" } } }'] = "declare an argument",
+            ["script.batch { 1 }"] = "must be a list",
             ["script.limit { write = 1 }"] = "writes",
         } do
             assert.matches(":2: .*" .. message, run(code).message)
