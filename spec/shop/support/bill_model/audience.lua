@@ -84,7 +84,7 @@ M["add extra"] = { weight = 6, on = "booked", run = function(world, rng, order)
     if not line or order.adjustment ~= 0 then return false end
     run(world, ("add-extra %s %s"):format(order.id, words))
     table.insert(order.items, line)
-    books.settle_difference(world, order, price)
+    books.settle_difference(world, order, price, true)
 end }
 
 --- Once all tickets are for one date, the dated extras of the dates that they have left follow them.

@@ -38,10 +38,11 @@ function M.settle(world, order, is_held)
 end
 
 --- Settles a change other than a cancellation. If a booking is paid elsewhere, so is the rise from `old_price`.
-function M.settle_difference(world, order, old_price)
+--- Otherwise the rise lowers the refunds that are owed. Of a plugin's changes, only an item does that.
+function M.settle_difference(world, order, old_price, is_item)
     if order.is_elsewhere and order.status == "booked" then
         money.pay(world, order, "elsewhere", math.min(M.balance(order), M.price(order) - old_price))
-    elseif order.status == "booked" and not world.is_by_plugin then
+    elseif order.status == "booked" and (is_item or not world.is_by_plugin) then
         money.offset_refunds(order, math.min(M.balance(order), M.price(order) - old_price))
     end
     M.settle(world, order)
