@@ -272,6 +272,29 @@ describe("a script for 0.8", function()
         assert.not_equal(drawn["0.8"], drawn["0.7"])
     end)
 
+    it("asks in spite of a limit before a resumed run acts on a new draw", function()
+        save [[local orders = usher.orders { event = arg[1] }
+            local winners = { table.remove(orders, math.random(3)), table.remove(orders, math.random(2)) }
+            for order in script.units("prize", winners) do assert(usher.goodwill { order.id, 100, reason = "won" }) end]]
+        run(1, "--max-writes", "1")
+        local before = prices()
+        assert.matches("other random numbers", asked(words("--resume", id(), "--max-writes", "9")))
+        answer("n", 1)
+        assert.same(before, prices())
+        assert.matches("warning: .*other random numbers", run(0, "--resume", id(), "--max-writes", "9"))
+    end)
+
+    it("resumes in silence if it draws only in units, or has stored its draw", function()
+        save [[local key = "draw-" .. arg[1]
+            if not usher.get { key } then assert(usher.set { key, math.random(9) }) end
+            for order in script.units("prize", usher.orders { event = arg[1] }) do
+                assert(usher.goodwill { order.id, math.random(100, 100), reason = "won" })
+            end]]
+        run(1, "--max-writes", "2")
+        assert.not_matches("random", run(0, "--resume", id(), "--max-writes", "9"))
+        assert.same(CREDITED, prices())
+    end)
+
     it("says at a terminal that it has made no write, unless it is a report", function()
         local function screen_of(text)
             save(text)

@@ -4,6 +4,8 @@ local cluster_support = require "node.scripts.cluster_support"
 local time = require "usher.time"
 
 local ROLL_CALL_MS, POLL_MS = 5000, 100
+local NEW_DRAW = "The script has drawn other random numbers than before the interruption, so it may choose other work. "
+    .. "Its earlier writes stay, and the new ones are added to them."
 
 --- The frame `approve`.
 ---@class ApprovalRequest
@@ -61,8 +63,9 @@ local function ids_of(runs)
     return ids[1] and ids
 end
 
-local function ask(run, survey)
+local function ask(run, survey, has_new_draw)
     local request = { notes = notes_of(survey), may_repeat = survey.interrupted[1] ~= nil or survey.has_paid_same }
+    if has_new_draw then table.insert(request.notes, NEW_DRAW) end
     local changed_since_start = changed_orders.watch(run)
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
     if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
@@ -92,6 +95,11 @@ return function(run)
             .. "or add --yes; --dry-run lists the writes")
     end
     local pays_again = survey.has_paid_same and can_ask and not (options.again or is_private)
-    if other or wants_preview or pays_again then ask(run, survey) end
+    local has_new_draw = run.has_drawn and not run.is_repeatable
+    if other or wants_preview or pays_again or has_new_draw and can_ask then
+        ask(run, survey, has_new_draw)
+    elseif has_new_draw then
+        run:note("warning: " .. NEW_DRAW)
+    end
     details.going, details.set_aside = ids_of(survey.going), options.again and ids_of(survey.interrupted) or nil
 end
