@@ -68,8 +68,8 @@
 --- Processes. `argv` starts with the program's name.
 --- Runs a program in the terminal, in a process group of its own that cannot be suspended. Tells whether it succeeded.
 ---@field run_apart fun(argv: string[]): boolean
---- Runs this binary, and returns its exit status.
----@field run_usher fun(argv: string[], stdout_to_stderr?: boolean, no_input?: boolean): integer
+--- Runs this binary, and returns its exit status. Its output goes to `output`, or to standard error if that is true.
+---@field run_usher fun(argv: string[], output?: file*|boolean, no_input?: boolean): integer
 --- Starts this binary in the background, with its output appended to `log` and the environment variable `variable` set
 --- to 1. The child gets SIGTERM when this process ends.
 ---@field start_usher fun(argv: string[], log: string, variable: string): pid: integer?, why: string?

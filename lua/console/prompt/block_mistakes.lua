@@ -5,6 +5,7 @@ local did_you_mean = require "base.did_you_mean"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
 local lua_source = require "base.lua_source"
+local shell_habits = require "console.prompt.shell_habits"
 
 local function has_open_quote(line)
     local is_for_node = line_help.command_of(line) and not local_lines.subcommand(line)
@@ -23,7 +24,15 @@ local function command_word(line)
     return not lua_source.KEYWORDS[word] and word or nil
 end
 
+local function at_line(statement, problem)
+    if problem then problem.message = ("line %d: %s"):format(statement.line, problem.message) end
+    return problem
+end
+
 local function unknown_command(statement, word)
+    if word == "usher" then
+        return at_line(statement, { code = "BADARG", message = "commands have no leading `usher` in the console" })
+    end
     local near = did_you_mean.nearest(word, line_help.commands())
     return { code = "NOTFOUND", message = ("line %d: there is no command `%s`"):format(statement.line, word),
         hint = near and ("did you mean `%s`?"):format(near) }
@@ -44,8 +53,9 @@ return function(statements, is_open)
         local line = blocks.without_redirection(statement.text) or statement.text
         local word, mistake = statement.kind == "invalid" and command_word(line), nil
         if statement.kind == "command" then
-            mistake = has_open_quote(line)
-                and { code = "BADARG", message = ("line %d: a quote or bracket is not closed"):format(statement.line) }
+            local open_quote = has_open_quote(line)
+                and { code = "BADARG", message = "a quote or bracket is not closed" }
+            mistake = at_line(statement, open_quote or shell_habits.mistake(line))
             is_open = is_open or may_add_commands(line)
         elseif word then
             local may_exist = is_open or earlier:find(word, 1, true) -- Lua may have deployed it.

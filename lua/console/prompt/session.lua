@@ -174,12 +174,13 @@ local function run_subcommand(session, statement)
     read_only.check_program(session, words)
     if definition.yields_to_user then
         local start = program.join({ "usher", "-w", session.printer.format }, connection_options(session.o))
-        local function run_usher(more) return native.run_usher(program.join(start, more)) end
+        local function run_usher(more) return native.run_usher(program.join(start, more), session.output) end
         if definition.run_in_console then return definition.run_in_console(session, words, run_usher) end
         return run_usher(words)
     end
     local is_offline = (words[2] == "test" or words[2] == "check") and words[1] ~= "script"
-    return native.run_usher(program.join({ "usher" }, words, is_offline and {} or connection_options(session.o)))
+    return native.run_usher(program.join({ "usher" }, words, is_offline and {} or connection_options(session.o)),
+        session.output)
 end
 
 --- Returns the words of a statement that is `backup FILE`, and not Lua such as `backup = 3`.

@@ -12,6 +12,7 @@ local lost_session = require "console.prompt.lost_session"
 local native = require "console.native"
 local own_lines = require "console.prompt.own_lines"
 local program = require "console.program"
+local shell_habits = require "console.prompt.shell_habits"
 local typed_lines = require "console.prompt.typed_lines"
 local version = require "node.scripts.version"
 
@@ -52,9 +53,11 @@ local function run_statement(session, editor, statement)
     if statement.code or statement.problem then return session:run(statement) end
     local line = line_help.without_semicolon(statement.text)
     refuse_semicolon(line)
+    local mistake = shell_habits.mistake(line)
+    if mistake then error(mistake, 0) end
     local completed, canceled = complete_arguments(editor, line)
     statement.text = line_help.amended(completed, {}) -- A line from the history asks again.
-    if not canceled then return session:run { text = completed } end
+    if not canceled then return session:run { text = shell_habits.with_redirection_first(completed) } end
     session:give_up(line)
     return false
 end

@@ -37,12 +37,16 @@ static int run_usher(lua_State *L)
 {
     posix_spawn_file_actions_t actions;
     pid_t child;
-    bool to_stderr = lua_toboolean(L, 2), no_input = lua_toboolean(L, 3);
+    const luaL_Stream *output = luaL_testudata(L, 2, LUA_FILEHANDLE);
+    luaL_argcheck(L, output == NULL || output->closef != NULL, 2, "the file is closed");
+    bool is_redirected = lua_toboolean(L, 2), no_input = lua_toboolean(L, 3);
     char **argv = native_texts(L, 1);
     (void)fflush(stdout);
     (void)posix_spawn_file_actions_init(&actions);
-    if (to_stderr) {
-        (void)posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+    if (is_redirected) {
+        FILE *file = output != NULL ? output->f : stderr;
+        (void)fflush(file);
+        (void)posix_spawn_file_actions_adddup2(&actions, fileno(file), STDOUT_FILENO);
     }
     if (no_input) {
         (void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);

@@ -47,7 +47,9 @@ local function run_in_console(session, words, run_usher)
     end
     syntax.take_client_options(o, args)
     syntax.parse(definition, args, o)
-    local _, problem = program.try(print_result, o, o.format and printers.new(o.format) or session.printer,
+    local printer = o.format and printers.new(o.format) or session.printer
+    if session.output then printer:set_output(session.output) end
+    local _, problem = program.try(print_result, o, printer,
         function() return console_copy.open(session, o, run_usher) end)
     if not problem then return program.DONE end
     return program.report(native.was_interrupted() and not problem.text and { text = "interrupted\n" } or problem)

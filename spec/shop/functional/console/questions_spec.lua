@@ -49,6 +49,9 @@ describe("a question", function()
         cluster.write(c.dir .. "/guests.txt", "Bob, 3")
         cluster.write(c.dir .. "/cards.csv", "Code,Balance,Memo\nC1,5.00,x y\n")
         cluster.write(c.dir .. "/sweep.lua", SWEEP)
+        assert(uv.fs_mkdir(c.dir .. "/site", tonumber("700", 8)))
+        cluster.write(c.dir .. "/site/installation.lua", 'return { charts = { studio = "studio.txt" } }')
+        cluster.write(c.dir .. "/site/studio.txt", "A 1-4")
     end)
     teardown(function() c:close() end)
     after_each(function() t = t and t:close() end)
@@ -80,6 +83,7 @@ describe("a question", function()
         { "with a prefix", in_shell "usher usher:%s", is_for_commands = true },
         { "at the prompt", at_prompt "%s" },
         { "at the prompt with a file", at_prompt "> out.txt %s" },
+        { "at the prompt with a file at the end", at_prompt "%s > out.txt", is_for_client = true },
         { "at the prompt with a prefix", at_prompt "usher:%s" },
         { "in a paste", at_prompt "x = 1\n%s\nx = 2" },
         { "in a console behind a pipe", function(line) prompt(line, "usher console 2>&1 | cat") end },
@@ -97,7 +101,8 @@ describe("a question", function()
     }
 
     local function state()
-        return { c:must(1, "event", "gala", "--linearizable").counts, c:must(1, "get", "sign").value }
+        return { c:must(1, "event", "gala", "--linearizable").counts, c:must(1, "get", "sign").value,
+            #c:must(1, "charts") }
     end
 
     --- Waits for a prompt below the cluster's name, and answers with an empty line.
@@ -119,7 +124,7 @@ describe("a question", function()
     for number, name in ipairs(asking_commands()) do
         for position, way in ipairs(WAYS) do
             local is_chosen = name == "remove-event" or (number - position) % (#WAYS // 2) == 0
-            local is_exempt = way.skips_dialogue and not declared.command(name).confirm
+            local is_exempt = way.is_for_client or way.skips_dialogue and not declared.command(name).confirm
             if (is_chosen or os.getenv "USHER_ALL_WAYS") and not is_exempt then
                 it(("of %s comes %s"):format(name, way[1]), function()
                     local arguments = assert(ARGUMENTS[name], "add its arguments to this spec")
@@ -133,6 +138,7 @@ describe("a question", function()
     for _, way in ipairs(WAYS) do
         if not way.is_for_commands then
             it("of `run` comes " .. way[1], function() declines(way[2], "run sweep.lua") end)
+            it("of `apply` comes " .. way[1], function() declines(way[2], "apply site") end)
         end
     end
 
