@@ -1,17 +1,18 @@
---- Law 22 for lists: no empty list widens a write in silence.
+--- Law 22 for lists: no empty list widens a request in silence.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
---- The lists of writes that do not mean "all" when they are empty, and what they mean instead.
+--- The lists that do not mean "all" when they are empty, and what they mean instead.
 local NOT_ALL = {
     ["add-codes codes"] = "generated codes", ["add-dates dates"] = "the pattern's dates",
     ["add-guests also"] = "no further event", ["add-seats seats"] = "no seat", ["add-seats same-at"] = "no event",
     ["best tickets"] = "no further ticket", ["wait tickets"] = "no further ticket", ["sell seats"] = "no seat",
     ["confirm others"] = "no further order", ["set-gates gates"] = "no gate",
-    ["set-policy-settings assignments"] = "no change",
+    ["set-policy-settings assignments"] = "no change", ["events where"] = "no condition",
+    ["lookup-orders orders"] = "no order", ["overlaps dates"] = "no new date", ["preview-prices tickets"] = "no order",
 }
 
 describe("an empty list", function()
@@ -53,6 +54,7 @@ describe("an empty list", function()
             ["release-house-seats"] = { event = "1" }, ["start-payment"] = { orders = { booked }, provider = "bank" },
             ["set-code"] = { code = "RAIN" .. count, kind = "access" },
             ["add-codes"] = { list = "rain", kind = "access", count = 1 },
+            agenda = { limit = 1 }, ["guest-list"] = { event = "1" },
         }
         return requests[name] or error("add a request for " .. name)
     end
@@ -67,10 +69,10 @@ describe("an empty list", function()
         return ('{"%s":%s,%s'):format(key, list, json.encode(request):sub(2))
     end
 
-    it("is declared wherever it widens a write", function()
+    it("is declared wherever it widens a request", function()
         local undecided = {}
         for _, command in ipairs(c:must(1, "commands")) do
-            for _, argument in ipairs(command.kind == "transaction" and not command.read and command.args or {}) do
+            for _, argument in ipairs(command.kind == "transaction" and command.args or {}) do
                 local name = command.name .. " " .. argument.name
                 local is_decided = (argument.empty_is_all or false) ~= (NOT_ALL[name] ~= nil)
                 undecided[#undecided + 1] = argument.many and argument.selects and not is_decided and name or nil
@@ -83,15 +85,17 @@ describe("an empty list", function()
         local paths = select(2, c.web:get(1, "/openapi.json")).paths
         for _, one in ipairs(declared) do
             local name, key = one.command.name, one.argument.name
-            assert.matches("empty list", post("/v1/" .. name, with_list(request_for(name), key, "[]")).warnings[1])
+            local response = post("/v1/" .. name, with_list(request_for(name), key, "[]"))
+            local is_object = response[1] == nil -- A list has no room for a warning.
+            if is_object then assert.matches("empty list", response.warnings[1]) end
             assert.is_nil(post("/v1/" .. name, json.encode(request_for(name))).warnings, name)
             local batch = ('[{"command":"%s","arguments":%s}]'):format(name, with_list(request_for(name), key, "[]"))
-            assert.truthy(post("/v1/batch", batch)[1].answer.warnings, name)
-            cluster.write(dir .. "/empty.lua", ("print(assert(usher.call(%q, json.decode %q)).warnings[1])")
+            assert.equal(is_object, post("/v1/batch", batch)[1].answer.warnings ~= nil, name)
+            cluster.write(dir .. "/empty.lua", ("print(json.encode(assert(usher.call(%q, json.decode %q))))")
                 :format(name, with_list(request_for(name), key, "[]")))
             local status, out, err = c:run("run", "--again", dir .. "/empty.lua")
             assert.equal(0, status, err)
-            assert.matches("an empty list was read as all", out)
+            assert.equal(is_object, out:find "an empty list was read as all" ~= nil, name)
             assert.matches(("warning: `%s` of %s is an empty list"):format(key, name), err, 1, true)
             local schema = paths["/v1/" .. name].post.requestBody.content["application/json"].schema
             assert.equal(1, schema.properties[key].minItems)

@@ -60,7 +60,7 @@ return command {
         If the response has the field `after`, repeat the command with that value as `--after` to get the next page. One
         request examines at most 1,000 events, so a filtered page can be short or empty although more events match.]],
     args = { { "events", "string", selects = true, means = "event", many = true, optional = true, meta = "EVENT",
-        help = "only these events, as far as they exist" } },
+        empty_is_all = true, help = "only these events, as far as they exist" } },
     options = {
         days.OPTION,
         { "from", "time", selects = true, meta = "TIME", help = "begin at this start time" },

@@ -464,7 +464,7 @@ return {
         args = {
             { "event", "event", help = "the event's ID" },
             { "orders", "order", selects = true, many = true, optional = true, meta = "ORDER",
-                help = "only these orders" },
+                empty_is_all = true, help = "only these orders" },
         },
         options = {
             { "limit", "int", help = "the maximum number of orders, from 1 to 1000; defaults to 100" },
