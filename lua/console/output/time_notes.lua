@@ -6,6 +6,13 @@ local program = require "console.program"
 -- The errors that a misread time can cause.
 local TIME_MATTERS = { BADARG = true, DENIED = true, CONFLICT = true }
 
+local function names_day(line)
+    for word in line:gmatch "%l+" do
+        if require("base.days").is_day(word) then return true end
+    end
+    return false
+end
+
 ---@param printer Printer
 ---@param connection Connection
 ---@param words string[] The command and its arguments.
@@ -14,7 +21,8 @@ return function(printer, connection, words, problem)
     local has_reader = printer.format == "table" or native.is_terminal(io.stderr)
     if not has_reader or problem and not TIME_MATTERS[problem.code] then return end
     local line = table.concat(words, " ")
-    if not line:find "%d%d%d%d%-%d%d%-%d%d" or not utf8.len(line) then return end
+    local has_time = line:find "%d%d%d%d%-%d%d%-%d%d" or problem and names_day(line)
+    if not has_time or not utf8.len(line) then return end
     local notes = program.try(connection.stream, connection, { "usher:explain-times", host.json.encode(words) }, {})
     for _, note in ipairs(notes and host.json.decode(notes) or {}) do program.note("note: " .. note) end
 end

@@ -113,6 +113,12 @@ describe("a day", function()
         assert.equal("first", events("events", "--from", "2020-01-01", "--day", "2"))
     end)
 
+    it("is written out where only a time is accepted", function()
+        local status, _, err = c:run("events", "--from", "tomorrow")
+        assert.equal(2, status)
+        assert.equal("next", events("events", "--from", err:match "start of tomorrow, write '(.-)'"))
+    end)
+
     it("is suggested where a bare date is read as UTC", function()
         local _, _, err = c:run("events", "--from", "2020-01-05")
         assert.matches("2020-01-05 was read as UTC", err, 1, true)

@@ -1,6 +1,7 @@
 --- The command `explain-times`, with which a terminal tells its user how a time without a zone was read, and of a
 --- deadline that is probably mistyped.
 local node = ...
+local calendar = node.require "base.calendar"
 local days = node.require "base.days"
 local feature_files = node.require "base.feature_files"
 local request_words = node.require "base.request_words"
@@ -54,6 +55,14 @@ local function note_for(text, zone, has_day)
         zone, advice)
 end
 
+--- Returns how to write the time that was meant, if `text` is a word such as `today`, which only a day accepts.
+local function relative_day_note(text, zone)
+    local day = not text:find "%d" and days.parse(text, zone, now())
+    if not day then return nil end
+    local date_text = ("%04d-%02d-%02d"):format(calendar.date(day))
+    return ("for the start of %s, write '%s 00:00 %s'"):format(text, date_text, zone or "UTC")
+end
+
 --- Returns a note if the deadline `text` is after the start of an event of `places`. A festival may want that.
 local function late_note(text, places)
     local time, seen = time_zone.resolve(text), {}
@@ -96,6 +105,7 @@ local function run(_, req)
         for _, text in ipairs(zone and find_times and find_times(value.text, values[1].text) or {}) do
             notes[#notes + 1] = note_for(text, zone, has_day and argument.type == "time")
         end
+        if argument.type == "time" then notes[#notes + 1] = relative_day_note(value.text, zone) end
         local places_of = argument.name == "until" and argument.type == "time" and times.held_places
         if places_of then notes[#notes + 1] = late_note(value.text, places_of(first_positional(values))) end
     end
