@@ -20,9 +20,10 @@ local RESULTS_MAX = 20
 local LISTS = "Sort a list with `--sort COLUMN`, or with `--sort -COLUMN` for the highest first. Select its rows with "
     .. "`--filter`, which takes one column, one of `=`, `!=`, `<`, `<=`, `>`, `>=` and `~` (contains), and one value. "
     .. "Repeat it for further conditions. `--day today` selects a day, and `--limit` applies last. The unpaid orders "
-    .. "of an event are `orders --event gala --filter 'balance>0'`, and the ten fullest events are "
-    .. "`events --upcoming --sort -booked --limit 10`. Write an amount as it is shown, such as `5.00`, and a day as "
-    .. "`2026-05-01` or `tomorrow`. `help columns` explains the names."
+    .. "of an event are `orders --event gala --filter 'balance>0'`, and the ten fullest events of a week are "
+    .. "`events --filter 'starts_at>=2026-05-04' --filter 'starts_at<=2026-05-10' --sort -booked --limit 10`. Write an "
+    .. "amount as it is shown, such as `5.00`, and a day of the venue as `2026-05-01` or `tomorrow`. `help columns` "
+    .. "explains the names."
 
 local GUIDES = {
     { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
@@ -30,9 +31,9 @@ local GUIDES = {
         .. "`scratch --at TIME` and `scratch --before-run RUN` open the state of an earlier moment in the past, and "
         .. "`compare` then shows what differs from the present." },
     { "columns", "Choose the columns of a list with `--columns`, as in `events --columns event,title,free`. It works "
-        .. "in the shell and the console, and with every output format. A name is a field, an event's attribute, or a "
-        .. "path such as `contact.email`. `--columns all` shows every field in full, and in the console `expand` does "
-        .. "that for the last list." },
+        .. "in the shell and the console, and with every output format. A name is a field, an event's attribute, a "
+        .. "buyer's `name`, `email` or `phone`, or a path such as `metadata.note`. `--columns all` shows every field "
+        .. "in full, and in the console `expand` does that for the last list." },
     { "sort", LISTS },
     { "filter", LISTS },
     { "pager", "Output that is longer than the window goes to the pager in `$PAGER`, or else to `less` or `more`. "

@@ -2,6 +2,9 @@
 --- user's command and a Lua value have no declared type, so most answers hold for all types.
 local M = {}
 
+--- The fields whose members are columns without a prefix.
+M.INNER = { "counts", "attributes", "contact" }
+
 ---@class TypeIndex
 ---@field by_name table<string, ApiType>
 ---@field stored table<string, true> The fields that hold what a user has stored.
@@ -109,7 +112,10 @@ function M.column_type(rows, column)
     for name in column:gmatch "[^.%[%]]+" do
         if expression and not tonumber(name) then expression = M.fields_of(expression)[name] end
     end
-    return expression or M.fields_of(M.fields_of(rows).counts or "")[column]
+    for _, inner in ipairs(M.INNER) do
+        expression = expression or M.fields_of(M.fields_of(rows)[inner] or "")[column]
+    end
+    return expression
 end
 
 --- Returns all values that a type allows, or nil unless it lists them.
@@ -136,6 +142,22 @@ function M.first_time(rows)
             if field[2]:find "^time%f[%W]" then return field[1]:match "^[^?]*" end
         end
     end
+end
+
+local zone_fields = {}
+
+--- Returns the name of the field that has the time zone of a type's times, or false if it declares none.
+---@param expression string
+---@return string|false
+function M.zone_field(expression)
+    if zone_fields[expression] ~= nil then return zone_fields[expression] end
+    zone_fields[expression] = false
+    for name in expression:gmatch "%u%w*" do
+        local declaration = indexed().by_name[name] or {}
+        zone_fields[expression] = zone_fields[expression] or declaration.zone
+            or M.zone_field(declaration.is or declaration.extends or "")
+    end
+    return zone_fields[expression]
 end
 
 local stored_tables = setmetatable({}, { __mode = "k" })

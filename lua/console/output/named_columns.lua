@@ -4,7 +4,7 @@ local declared = require "base.console_declarations"
 
 local M = {}
 
-local INNER = { "counts", "attributes" } -- Their members are columns without a prefix.
+local INNER = require("console.output.declared_types").INNER
 
 local function value_of(row, name)
     if type(row) ~= "table" then return nil end
@@ -19,7 +19,7 @@ local function value_of(row, name)
     return value_of(value, rest)
 end
 
---- Returns the value of a field, a count, an attribute or a path.
+--- Returns the value of a field, a count, an attribute, a contact detail or a path.
 ---@type fun(row: table, name: string): any
 M.value_of = value_of
 
@@ -55,7 +55,7 @@ function M.paths(rows, names)
     return paths
 end
 
---- Returns the names of the rows' fields, counts and attributes.
+--- Returns the names of the rows' fields, counts, attributes and contact details.
 ---@param rows table[]
 ---@return string[]
 function M.available(rows)

@@ -16,6 +16,7 @@ local seat_map = require "console.output.seat_map"
 local settlement_text = require "node.settlement_text"
 local short_table = require "console.output.short_table"
 local width = require "console.output.text_width"
+local zoned_times = require "console.output.zoned_times"
 
 local M = {}
 
@@ -525,6 +526,7 @@ end
 ---@field expand? string What the user can type to see everything. Only then is a list shortened.
 
 local function in_format(text, value, columns, context)
+    value = zoned_times(context, value)
     if context.chosen and type(value) == "table" then
         local chosen, note = with_chosen(context, value)
         if chosen then return chosen, note end

@@ -8,6 +8,7 @@ section("Events and seats", 3)
 alias("SeatStatus", "'free'|'held'|'booked'|'blocked'", "The status of a seat at one event.")
 
 object("Event", "An event.", {
+    zone = "time_zone",
     EVENT,
     { "status", "'open'|'closed'", "Whether the event is on sale." },
     { "chart?", "string", "The ID of the event's seating chart." },

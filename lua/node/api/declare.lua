@@ -10,6 +10,7 @@
 ---@field keeps_order? boolean No change moves a row of this type to another place in a list.
 ---@field steps? Stepping How the steps of a write are joined.
 ---@field report? string The report command whose rows have this type.
+---@field zone? string The field that names the time zone in which a terminal shows the times of an object.
 ---@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
 --- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix. With
 --- `is_stored`, the field holds a user's own data, which the client shows in full.
@@ -56,7 +57,7 @@ end
 --- `fields.extends` is the name of another object type, whose fields this type inherits.
 function M.object(name, description, fields)
     add { name = name, description = description, fields = fields, extends = fields.extends, report = fields.report,
-        paging = fields.paging, steps = fields.steps, keeps_order = fields.keeps_order }
+        paging = fields.paging, steps = fields.steps, keeps_order = fields.keeps_order, zone = fields.zone }
 end
 
 ---@type ApiRoute[], (fun(command: table): ApiRoute?)[]

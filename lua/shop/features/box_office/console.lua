@@ -24,7 +24,8 @@ return {
         ["add-guests"] = { csv = "event tickets guests already index",
             dialogue = function(words, talk) return require "console.guest_dialogue"(words, talk) end },
         ["counter-goods"] = { csv = "good name price left fields once" },
-        agenda = { csv = "events after index" },
+        agenda = { csv = "events after index", rows = "events",
+            columns = "event title starts_at status free held booked blocked chart" },
         customer = { csv = "name email phone customers orders more", csv_key = "customers" },
         ["cancel-orders"] = {
             times = "restorable_until",

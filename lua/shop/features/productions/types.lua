@@ -22,6 +22,7 @@ object("Sale", "The state of an online sale.", {
 })
 
 object("ProgrammeDate", "An event as the programme shows it.", {
+    zone = "time_zone",
     declare.EVENT,
     { "production?", "string", "The ID of the event's production, if it has one." },
     { "title?", "string", "The attribute `title`." },
@@ -46,6 +47,7 @@ object("Programme", "One page of the programme.", {
 })
 
 object("Production", "A show with its performance dates, its prices and the schedule of its sale.", {
+    zone = "time_zone",
     PRODUCTION,
     { "title", "string", "The title." },
     { "text", "string", "The description, as plain text." },

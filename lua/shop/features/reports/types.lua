@@ -7,6 +7,7 @@ section "Searches and reports"
 
 object("ReportGroup", "The fields by which the rows of a report are grouped. Each row has the fields that `--by` "
     .. "names, but omits a field that has no value for that row.", {
+    zone = "zone",
     { "day?", "string", "The day in the report's time zone, such as `2026-05-01`." },
     { "month?", "string", "The month in the report's time zone, such as `2026-05`." },
     { "production?", "string", "The production's ID. It is absent for events without a production." },

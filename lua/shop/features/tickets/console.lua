@@ -25,6 +25,8 @@ return {
         ["guest-list"] = {
             csv = "order status customer name email phone seats places admitted admitted_at price balance"
                 .. " currency",
+            columns = "order name seats places admitted balance currency status customer",
+            deciding = "admitted balance",
         },
         ["door-conflicts"] = { csv = "kind at door order seat other_at other_door" },
         ["sync-door"] = { times = "now", csv = "active now conflicts accepted orders after index" },
