@@ -23,35 +23,49 @@ local function read_messages(self)
         if message.type == "missed" then
             self.gaps, self.missed_at = self.gaps + 1, math.max(self.missed_at, message.data.index)
         elseif message.data.order then
-            self.named_at[message.data.order] = tonumber(request.headers["webhook-id"]:match "_(%d+)_%d+$")
+            local indices = self.named_at[message.data.order] or {}
+            indices[#indices + 1] = tonumber(request.headers["webhook-id"]:match "_(%d+)_%d+$")
+            self.named_at[message.data.order] = indices
         end
     end
     self.seen = #self.receiver.requests
 end
 
---- The webhook may be behind, so what it still owes is kept with the index after which the order has changed.
-local function follow(self, read)
+--- Lets the copy catch up, and notes which messages the webhook owes. The more often, the stricter the law is, because
+--- one message covers all changes of its order between two calls.
+---@param read CopyReader
+function Witness:follow(read)
     local since, resets = self.copy.index, self.copy.resets
     local ids = self.copy:follow(read, 5)
     if self.copy.resets > resets then
         self.unnamed, self.gaps_needed = {}, self.gaps_before + 1
     elseif since then
-        for _, id in ipairs(ids) do self.unnamed[id] = self.copy.orders[id] and since end
+        for _, id in ipairs(ids) do
+            if self.copy.orders[id] then self.unnamed[{ id = id, since = since, last = self.copy.index }] = true end
+        end
     end
     self.gaps_before = self.gaps
+end
+
+local function is_named(self, change)
+    for _, index in ipairs(self.named_at[change.id] or {}) do
+        if index > change.since and index <= change.last then return true end
+    end
+    return self.missed_at > change.since
 end
 
 --- Lets the copy catch up, and returns what breaks the law now, or nil. Repeat it while messages are on their way.
 ---@param read CopyReader
 ---@return string?
 function Witness:problem(read)
-    follow(self, read)
+    self:follow(read)
     read_messages(self)
-    for id, since in pairs(self.unnamed) do
-        if math.max(self.named_at[id] or 0, self.missed_at) <= since then
-            return ("no webhook message has named order %s after entry %d"):format(id, since)
+    for change in pairs(self.unnamed) do
+        if not is_named(self, change) then
+            return ("no webhook message has named order %s in the entries %d to %d"):format(change.id, change.since + 1,
+                change.last)
         end
-        self.unnamed[id] = nil
+        self.unnamed[change] = nil
     end
     if self.gaps < (self.gaps_needed or 0) then return "the feed was reset, but the webhook has got no `missed`" end
     return self.copy:difference(read)

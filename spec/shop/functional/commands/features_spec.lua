@@ -24,6 +24,7 @@ local POLICY = [[return policy { codes = {}, price = function() return 2500 end,
 local CONTACT = { name = "Ann", email = "ann@example.org", consent = true }
 
 local c ---@type table The node that the scenes share.
+local shared, witness -- That node again, because a scene may replace `c`, and the follower of its changes.
 local event ---@type string The scene's own event, which `$event` stands for in a command line.
 local checked ---@type table<string, true> The commands, subcommands and plugins' routes whose results it has checked.
 
@@ -31,7 +32,14 @@ local checked ---@type table<string, true> The commands, subcommands and plugins
 
 local function words_of(line) return split((line:gsub("%$event", event))) end
 
-local function run(line) return c:must(1, table.unpack(words_of(line))) end
+local function read_shared(...) return shared:must(1, ...) end
+
+local function run(line)
+    witness:follow(read_shared)
+    local response = c:must(1, table.unpack(words_of(line)))
+    witness:follow(read_shared)
+    return response
+end
 
 --- Checks that `actual` has the fields of `expected`, at any depth.
 local function assert_has(expected, actual, whole)
@@ -189,11 +197,9 @@ end
 table.sort(names_of_features)
 
 describe("a real node", function()
-    local shared, witness
-
     local function assert_changes_arrive()
         process.wait_for("the feed and the webhook have all changes", 30, function()
-            local problem = witness:problem(function(...) return shared:must(1, ...) end)
+            local problem = witness:problem(read_shared)
             return not problem, problem
         end)
     end
