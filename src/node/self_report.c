@@ -35,7 +35,7 @@ void node_fill_vitals(void *arg, struct cluster_vitals *v)
     purge_vitals(n->purge, v);
     /* Add one flag for each kind of problem that the plugins have on this node. */
     v->policy_state |= scripts_plugin_flags(n->scripts) | scripts_commit_flags(n->scripts);
-    v->policy_state |= scripts_standing_flags(n->scripts);
+    v->policy_state |= scripts_mandate_flags(n->scripts);
     v->start_fails = n->next_start.fails;
     v->crashes = crashes_in_last_hour(&n->crashes, n->env);
     v->scripts_hash = scripts_hash(n->scripts);

@@ -279,7 +279,7 @@ static int start_cluster(struct node *n, struct error *e)
     if (code != 0) {
         return code;
     }
-    scripts_pass_standing(n->scripts, n->cluster);
+    scripts_pass_mandate(n->scripts, n->cluster);
     crashes_note_start(&n->crashes, n->env, n->o->dir);
     struct request_sink sink;
     policy_when_busy(n->policy, on_policy_busy, n);

@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "base/queue.h"
-#include "cluster/standing.h"
+#include "cluster/mandate.h"
 #include "command/command.h"
 #include "script/gate.h"
 #include "script/http_call.h"
@@ -25,9 +25,9 @@ struct scripts {
     struct outgoing_sink outgoing; /* The interface for outgoing HTTP, or all zero. */
     struct mail_sink mail;         /* All zero if no mail relay is configured. */
     enum gate gate;
-    struct standing standing;
-    uint64_t standing_flags; /* STANDING_* of script/gate.h. */
-    bool is_ledger_closed;   /* By node.close_ledger(). */
+    struct mandate mandate;
+    uint64_t mandate_flags; /* MANDATE_* of script/gate.h. */
+    bool is_ledger_closed;  /* By node.close_ledger(). */
     /* How often clients have resent a write without a request ID, and the wall time at which that
      * last happened. */
     uint64_t resent, resent_ms;

@@ -24,8 +24,8 @@ return {
     },
     {
         name = "copy-overlooks-original", breaks = "a copy never costs the live cluster a sale, a payment or a backup",
-        file = "lua/features/backups/standing/verdict.lua",
+        file = "lua/features/backups/mandate/verdict.lua",
         from = "if me.is_new and other.runs and not other.is_closed then", to = "if false then",
-        spec = "spec/unit/backups/standing_spec.lua", case = "machines", seconds = SECONDS,
+        spec = "spec/unit/backups/mandate_spec.lua", case = "machines", seconds = SECONDS,
     },
 }

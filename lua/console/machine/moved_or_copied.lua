@@ -1,9 +1,9 @@
 --- Records whether a data directory was moved or copied. It runs in the client, while the node is stopped.
---- features/backups/node/standing.lua reads and writes the same files.
+--- features/backups/node/mandate.lua reads and writes the same files.
 local host = require "base.host"
 local native = require "console.native"
 local program = require "console.program"
-local records = require "features.backups.standing.record"
+local records = require "features.backups.mandate.record"
 
 local M = {}
 
@@ -26,7 +26,7 @@ local function read_record(directory)
     return records.from(text and select(2, pcall(host.json.decode, text)))
 end
 
----@param change fun(record: StandingRecord)
+---@param change fun(record: MandateRecord)
 local function change_record(directory, change)
     local record = read_record(directory)
     change(record)
@@ -73,7 +73,7 @@ end
 --- Records that the data has come to this machine or has a new address, and what a person has said about that.
 ---@param directory string
 ---@param answer? "moved"|"copied"
----@param parted? integer See StandingRecord.
+---@param parted? integer See MandateRecord.
 function M.record_move(directory, answer, parted)
     if answer == "copied" then M.mark_as_copy(directory) end
     change_record(directory, function(record)

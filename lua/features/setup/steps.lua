@@ -208,13 +208,13 @@ local function found(o, machine, name)
         calls.wait_until_ready(machine, call)
     end)
     local problem = name and not o.proxy and certificate_problem(machine, call)
-    local standing = restored and name and program.try(call, "promote-step", "await") or {}
-    if standing.no_store then
+    local mandate = restored and name and program.try(call, "promote-step", "await") or {}
+    if mandate.no_store then
         say("The %s runs at %s, but the restored settings name no off-site store. So it makes no off-site backups, and "
             .. "cannot tell whether the old server still runs. Make sure that it is off, and set `offsite` again, in "
             .. "%s or with `usher settings-set`. Then check `usher jobs`, and run `usher jobs resume`.%s",
             additions.site(), url, machine.file, additions.text("after_restore", " "))
-    elseif standing.copy then
+    elseif mandate.copy then
         say("The old server still runs, so %s is a copy, and sends nothing. To replace the old server, stop it, and "
             .. "run `usher promote`.", url)
     elseif restored and not name then

@@ -1,5 +1,5 @@
 -- Labels: slow
---- Clones, moves and snapshots of a server with a store. spec/unit/backups/standing has all short sequences of them.
+--- Clones, moves and snapshots of a server with a store. spec/unit/backups/mandate has all short sequences of them.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local machines = require "spec.support.machines"

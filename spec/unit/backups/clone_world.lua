@@ -1,7 +1,7 @@
---- A model of a server, a second machine and their store, for standing_spec.lua. The records and verdicts are the real
+--- A model of a server, a second machine and their store, for mandate_spec.lua. The records and verdicts are the real
 --- ones. The logs and the store are sets of sales. `real` names the machine that the operator means to be live.
-local judge = require "features.backups.standing.judge"
-local records = require "features.backups.standing.record"
+local judge = require "features.backups.mandate.judge"
+local records = require "features.backups.mandate.record"
 
 local M = {}
 
@@ -31,7 +31,7 @@ local function start_of(node) return node.record.starts[#node.record.starts].id 
 function M.sells(node) return node.runs and not node.is_closed end
 
 local function sign(w, node, has_stopped)
-    local record, verdict = node.record, node.is_closed and node.standing == "live" and "behind" or node.standing
+    local record, verdict = node.record, node.is_closed and node.mandate == "live" and "behind" or node.mandate
     local acts = (verdict == "live" or verdict == "contested") and not node.is_restored
     if verdict == "waiting" or verdict == "unsure" or not (acts or w.signs[start_of(node)]) then return end
     if acts then records.go_live(record) end
@@ -45,7 +45,7 @@ end
 --- A clone that is live while the real cluster is silent, and that has bookings, looks like a server that has moved.
 local function note_tests(w, node)
     local real = w[w.real]
-    local was_live = node.standing == "live" or node.standing == "waiting" and node.record.was_live
+    local was_live = node.mandate == "live" or node.mandate == "waiting" and node.record.was_live
     if node ~= real and was_live and not node.is_restored and M.lacks(real, node.sales) then
         w.looks_moved = w.looks_moved or w.was_off
     end
@@ -66,17 +66,17 @@ local function look(w, node, has_waited)
     local result = judge(node.record, { cluster = node.cluster, node = node.id, address = node.address,
         index = node.index, is_copy = node.is_copy, is_restored = node.is_restored, is_closed = node.is_closed,
         is_established = (w.signs[start_of(node)] or {}).verdict == "live" }, seen)
-    node.standing, node.is_copy = result.standing, result.standing == "copy"
-    w.reached(node.standing)
+    node.mandate, node.is_copy = result.mandate, result.mandate == "copy"
+    w.reached(node.mandate)
     for _, rival in ipairs(result.rivals) do is_disputed = is_disputed or rival.fork and rival.runs ~= false end
-    if node.standing == "behind" or node.standing == "replaced" then
+    if node.mandate == "behind" or node.mandate == "replaced" then
         node.is_closed = true
     elseif node.is_copy or result.overrules or node.is_promoted then
         node.is_closed, node.is_promoted = false, false
-    elseif node.standing == "live" and not is_disputed then
+    elseif node.mandate == "live" and not is_disputed then
         node.is_closed = node.is_closed or M.lacks(node, w.stored[node.cluster] or {})
     end
-    for _, rival in ipairs(node.standing == "live" and not (node.is_closed or is_disputed) and result.rivals or {}) do
+    for _, rival in ipairs(node.mandate == "live" and not (node.is_closed or is_disputed) and result.rivals or {}) do
         if rival.fork and (rival.is_ahead or not rival.is_past) then
             node.record.passed[rival.sign.start] = rival.sign.at
         end
@@ -90,7 +90,7 @@ local function start(w, name)
     records.begin(node.record, ("%02d"):format(tick(w)), node.index, (node.machine or machine) ~= machine)
     local verdict = node.record.verdict
     node.machine, node.runs, node.index = machine, true, node.index + 1
-    node.standing = node.is_copy and "copy" or (verdict == "contested" or verdict == "replaced") and verdict or "live"
+    node.mandate = node.is_copy and "copy" or (verdict == "contested" or verdict == "replaced") and verdict or "live"
     look(w, node, false)
 end
 
@@ -167,7 +167,7 @@ for _, name in ipairs { "a", "b" } do
     end)
     -- For a restored cluster that has found no original, this is `jobs resume`.
     add("promote", function(node, w)
-        return node.runs and not w.is_down and (node.standing ~= "live" or node.is_closed or node.is_restored)
+        return node.runs and not w.is_down and (node.mandate ~= "live" or node.is_closed or node.is_restored)
     end, function(w, node)
         records.declare(node.record, tick(w))
         records.go_live(node.record)
@@ -179,7 +179,7 @@ end
 
 --- Returns a world in which the server has just started, after an image of it was made.
 ---@param is_container boolean Whether both machines look the same, and have the same address.
----@param reached fun(standing: Standing)
+---@param reached fun(mandate: Mandate)
 function M.new(is_container, reached)
     local w = { is_container = is_container, time = 0, signs = {}, stored = {}, sold = {}, real_sales = {}, real = "a",
         a = { record = records.from(nil), cluster = "old", id = "old", address = "a", index = 1, sales = {} }, b = {},

@@ -38,7 +38,7 @@ describe("the off-site uploader", function()
             ["features.backups.node.guarded_store"] = { new = function() return store end },
             ["features.backups.node.lookout"] = { new_sighting = function() return { signs = {} } end,
                 look = function() end, sign = function() end },
-            ["features.backups.node.standing"] = { problem = function() end, contest = function() end,
+            ["features.backups.node.mandate"] = { problem = function() end, contest = function() end,
                 name = function() return "live" end, record = function() return {} end,
                 judgement = function() return { rivals = {} } end },
             ["base.s3"] = { patient = function() end, paced = function() end, open = function() end },

@@ -1,10 +1,10 @@
 -- When a node takes its archive for a later history. spec/functional/cluster/rolled_back tests what follows.
 describe("a node whose archive is ahead of a log with one member", function()
     local function has_later_archive(role)
-        local standing = { wait_ms = function() return 0 end, hold_writes = function() end,
+        local mandate = { wait_ms = function() return 0 end, hold_writes = function() end,
             judgement = function() return {} end,
             is_waiting = function() end, name = function() end, is_copy = function() return true end }
-        local modules = { ["features.backups.node.standing"] = standing,
+        local modules = { ["features.backups.node.mandate"] = mandate,
             ["features.backups.node.downloads"] = { clear = function() end } }
         local rollback = assert(loadfile("lua/features/backups/node/rollback.lua", "t",
             setmetatable({ require = function(name) return modules[name] or {} end }, { __index = _G })))()

@@ -56,7 +56,7 @@ describe("a sign of life", function()
 end)
 
 it("a node's record makes a valid sign, however its file is damaged", function()
-    local records = require "features.backups.standing.record"
+    local records = require "features.backups.mandate.record"
     math.randomseed(17)
     local text = json.encode(sign { parted = 2, aside = "x", passed = { d = 7 } })
     local pieces = { "", '"', "null", ".5", "[]", "{}", "true", "1e99" }

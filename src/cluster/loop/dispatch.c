@@ -277,14 +277,14 @@ int dispatch_open(struct cluster *c, struct error *e)
 
 /* ---- Public API ------------------------------------------------------------------------------ */
 
-void cluster_set_standing(struct cluster *c, const struct standing *standing)
+void cluster_set_mandate(struct cluster *c, const struct mandate *mandate)
 {
     if (c->transport == NULL || is_halted(c)) {
         return;
     }
-    c->loop_state->is_copy = standing->copy_since_ms != 0;
+    c->loop_state->is_copy = mandate->copy_since_ms != 0;
     transport_set_version(c->transport, announced_version(c));
-    archiver_set_standing(c, standing);
+    archiver_set_mandate(c, mandate);
     vitals_hurry(c);
 }
 

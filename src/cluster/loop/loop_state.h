@@ -7,7 +7,7 @@
 #include "cluster/core/peers.h"
 
 struct loop_state {
-    bool is_copy;   /* The node connects only to copies (cluster/standing.h). */
+    bool is_copy;   /* The node connects only to copies (cluster/mandate.h). */
     uint64_t links; /* The number of outgoing connections so far. */
     /* Copies of the strings in struct cluster_options. */
     char *dir, *address, **nodes;

@@ -67,7 +67,7 @@ struct scan_result {
 struct archiver {
     struct cluster *c;
     char folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES];
-    char next_folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES]; /* Follows the standing. */
+    char next_folder[ARCHIVE_PATH_BYTES - 2 * ARCHIVE_NAME_BYTES]; /* Follows the mandate. */
     bool is_paused;
     struct log_end log_end; /* At the start, or when the folder changed. */
     bool busy;              /* A scan, a backup or a log write is running. */
@@ -622,19 +622,19 @@ static bool must_change_folder(const struct archiver *a)
     return strcmp(a->folder, a->next_folder) != 0;
 }
 
-void archiver_set_standing(struct cluster *c, const struct standing *standing)
+void archiver_set_mandate(struct cluster *c, const struct mandate *mandate)
 {
     struct archiver *a = c->archiver;
     char since[24] = "";
     if (a == NULL) {
         return;
     }
-    if (standing->copy_since_ms != 0) { /* Clones may share both an archive and an address. */
-        (void)snprintf(since, sizeof since, "-%" PRIu64, standing->copy_since_ms);
+    if (mandate->copy_since_ms != 0) { /* Clones may share both an archive and an address. */
+        (void)snprintf(since, sizeof since, "-%" PRIu64, mandate->copy_since_ms);
     }
     (void)snprintf(a->next_folder, sizeof a->next_folder, "%s/%s%s%s", c->o.archive_dir,
-                   standing->is_copy ? ARCHIVE_COPIES "/" : "", c->o.address, since);
-    a->is_paused = standing->pauses_archive;
+                   mandate->is_copy ? ARCHIVE_COPIES "/" : "", c->o.address, since);
+    a->is_paused = mandate->pauses_archive;
     if (!a->busy && must_change_folder(a)) {
         change_folder(a);
     }

@@ -4,7 +4,7 @@
 #define USHER_CLUSTER_ARCHIVER_H
 
 #include "cluster/cluster.h"
-#include "cluster/standing.h"
+#include "cluster/mandate.h"
 
 /* Copies keep their folders in this one, and so a level deeper than a restore looks. */
 #define ARCHIVE_COPIES "staging-copies"
@@ -33,7 +33,7 @@ void cluster_set_backup_keys(struct cluster *c, const char *const *keys);
 /* Creates the archiver if c->o.archive_dir is set. Returns 0 or ERR_BADARG. This node's files go
  * into a subfolder that is named after the node's address. The log must have been loaded. */
 int archiver_open(struct cluster *c, struct error *e);
-void archiver_set_standing(struct cluster *c, const struct standing *standing);
+void archiver_set_mandate(struct cluster *c, const struct mandate *mandate);
 /* Queues the log entries that were applied since the last call for archiving, and starts any work
  * that is due. Call it each time the cluster processes its pending work, before log compaction can
  * remove those entries. */

@@ -108,7 +108,7 @@ void scripts_prompt(struct scripts *s, struct buf *out)
     json_field_string(out, "role", span_of(cluster_role_name(st.role)));
     json_field_string(out, "profile", span_of(s->profile));
     json_field_string(out, "address", span_of(st.address));
-    if (s->standing.is_copy) {
+    if (s->mandate.is_copy) {
         json_field_bool(out, "copy", true);
     }
     /* `commands` is a counter that increases whenever the command definitions change. */

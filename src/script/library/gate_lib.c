@@ -9,19 +9,19 @@
 
 #define RETRY_MS 50
 
-bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->standing.is_copy; }
+bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->mandate.is_copy; }
 
-uint64_t scripts_standing_flags(const struct scripts *s)
+uint64_t scripts_mandate_flags(const struct scripts *s)
 {
     if (s == NULL) {
         return 0;
     }
-    return s->standing_flags | (s->is_ledger_closed ? STANDING_NO_LEDGER : 0);
+    return s->mandate_flags | (s->is_ledger_closed ? MANDATE_NO_LEDGER : 0);
 }
 
-void scripts_pass_standing(const struct scripts *s, struct cluster *c)
+void scripts_pass_mandate(const struct scripts *s, struct cluster *c)
 {
-    cluster_set_standing(c, &s->standing);
+    cluster_set_mandate(c, &s->mandate);
 }
 
 static const char *const gate_names[] = { "open", "no jobs", "waiting", "shut", NULL };
@@ -31,18 +31,18 @@ static void set_gate(lua_State *L, struct scripts *s)
     luaL_checktype(L, 2, LUA_TTABLE);
     s->gate = (enum gate)luaL_checkoption(L, 1, NULL, gate_names);
     lua_getfield(L, 2, "copy_since");
-    s->standing.copy_since_ms = (uint64_t)lua_tointeger(L, -1);
-    s->standing.is_copy = fields_flag(L, 2, "is_copy");
-    s->standing.pauses_archive = fields_flag(L, 2, "pauses_archive");
-    s->standing_flags = (fields_flag(L, 2, "waits") ? STANDING_WAITS : 0) |
-                        (fields_flag(L, 2, "is_unsure") ? STANDING_UNSURE : 0) |
-                        (fields_flag(L, 2, "is_contested") ? STANDING_CONTESTED : 0) |
-                        (fields_flag(L, 2, "is_replaced") ? STANDING_REPLACED : 0);
+    s->mandate.copy_since_ms = (uint64_t)lua_tointeger(L, -1);
+    s->mandate.is_copy = fields_flag(L, 2, "is_copy");
+    s->mandate.pauses_archive = fields_flag(L, 2, "pauses_archive");
+    s->mandate_flags = (fields_flag(L, 2, "waits") ? MANDATE_WAITS : 0) |
+                       (fields_flag(L, 2, "is_unsure") ? MANDATE_UNSURE : 0) |
+                       (fields_flag(L, 2, "is_contested") ? MANDATE_CONTESTED : 0) |
+                       (fields_flag(L, 2, "is_replaced") ? MANDATE_REPLACED : 0);
     if (s->outgoing.hold_webhooks != NULL) {
-        s->outgoing.hold_webhooks(s->outgoing.arg, s->gate != GATE_OPEN || s->standing.is_copy);
+        s->outgoing.hold_webhooks(s->outgoing.arg, s->gate != GATE_OPEN || s->mandate.is_copy);
     }
     if (s->cluster != NULL) {
-        scripts_pass_standing(s, s->cluster);
+        scripts_pass_mandate(s, s->cluster);
     }
 }
 
@@ -53,7 +53,7 @@ int node_gate(lua_State *L)
         set_gate(L, s);
     }
     lua_pushstring(L, gate_names[s->gate]);
-    lua_pushboolean(L, s->standing.is_copy);
+    lua_pushboolean(L, s->mandate.is_copy);
     return 2;
 }
 

@@ -69,7 +69,7 @@ int node_last_change(lua_State *L);
 /* Implements node.origin(), a text that all restores and clones of one founded cluster share. It
  * returns nothing until the first entries are applied. */
 int node_origin(lua_State *L);
-/* Implements node.gate([name, standing]), which sets the gate (script/gate.h). It returns the
+/* Implements node.gate([name, mandate]), which sets the gate (script/gate.h). It returns the
  * gate's name, and whether the node is a copy. */
 int node_gate(lua_State *L);
 /* Implements node.machine(), which returns machine_id() and machine_boot_id(). It blocks. */

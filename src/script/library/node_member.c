@@ -142,10 +142,10 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "plugin_not_loaded", (v->policy_state & PLUGIN_NOT_LOADED) != 0);
     script_set_bool(L, "plugin_lacks_secret", (v->policy_state & PLUGIN_LACKS_SECRET) != 0);
     script_set_bool(L, "plugin_failing", (v->policy_state & PLUGIN_FAILING) != 0);
-    script_set_bool(L, "waits", (v->policy_state & STANDING_WAITS) != 0);
-    script_set_bool(L, "is_unsure", (v->policy_state & STANDING_UNSURE) != 0);
-    script_set_bool(L, "is_contested", (v->policy_state & STANDING_CONTESTED) != 0);
-    script_set_bool(L, "is_replaced", (v->policy_state & STANDING_REPLACED) != 0);
+    script_set_bool(L, "waits", (v->policy_state & MANDATE_WAITS) != 0);
+    script_set_bool(L, "is_unsure", (v->policy_state & MANDATE_UNSURE) != 0);
+    script_set_bool(L, "is_contested", (v->policy_state & MANDATE_CONTESTED) != 0);
+    script_set_bool(L, "is_replaced", (v->policy_state & MANDATE_REPLACED) != 0);
     script_set_bool(L, "commits_late", (v->policy_state & COMMITS_LATE) != 0);
     script_set_bool(L, "commits_missed", (v->policy_state & COMMITS_MISSED) != 0);
     script_set_bool(L, "script_failed", (v->policy_state & SCRIPT_FAILED) != 0);

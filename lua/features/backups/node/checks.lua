@@ -6,7 +6,7 @@ local put_back = require "features.backups.node.put_back"
 local restored = require "features.backups.restored"
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 local uploader = require "features.backups.node.uploader"
 
 local function used_twice(node)
@@ -18,11 +18,11 @@ local function used_twice(node)
 end
 
 local function check_copy(view)
-    local contest, problem, record = standing.contest(), standing.problem(view.node), standing.record(view.node)
+    local contest, problem, record = mandate.contest(), mandate.problem(view.node), mandate.record(view.node)
     if contest then return row("copy", "error", contest.message, contest.hint) end
     if not problem then return end
     local rows = { row(view.node.config().trial and "trial" or "copy", "warn", problem.message, problem.hint) }
-    if standing.is_copy() and record.copied and record.changed > record.copied then
+    if mandate.is_copy() and record.copied and record.changed > record.copied then
         rows[2] = row("copy", "warn", "nobody has declared this node a copy, and it has changes of its own",
             "if they are tests, restart it once with --copy; if they are real sales, stop the original, and run "
                 .. "`usher promote --force` and `carry-over`")

@@ -1,9 +1,9 @@
---- Reads the signs of life in the off-site store for node/standing.lua, and writes this node's own.
+--- Reads the signs of life in the off-site store for node/mandate.lua, and writes this node's own.
 -- luacheck: read globals json log now sleep
 local offsite_files = require "features.backups.offsite_files"
-local records = require "features.backups.standing.record"
+local records = require "features.backups.mandate.record"
 local signs = require "features.backups.node.signs"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 
 local M = {}
 
@@ -39,7 +39,7 @@ local function lasts_ms(node) return node.config().archive.alive_for_ms or LASTS
 ---@param s OffsiteState
 ---@return LifeSign
 local function own_sign(node, s)
-    local status, at_ms, record, machine, boot = node.status(), s.store:time(), standing.record(node)
+    local status, at_ms, record, machine, boot = node.status(), s.store:time(), mandate.record(node)
     local since = at_ms
     for _, sign in pairs(s.sighting.signs or {}) do
         if sign.cluster == status.cluster then since = math.min(since, sign.since) end
@@ -92,7 +92,7 @@ end
 ---@param seen Sighting
 local function note_neighbor(seen, me)
     local neighbor
-    for _, sign in pairs(standing.name() == "live" and seen.signs or {}) do
+    for _, sign in pairs(mandate.name() == "live" and seen.signs or {}) do
         local is_live = (sign.verdict or "live") == "live" and signs.is_fresh(sign, me, me.at)
         if is_live and sign.cluster ~= me.cluster and (sign.at > me.since or not signs.is_restored(me.index)) then
             neighbor = sign
@@ -109,7 +109,7 @@ end
 
 ---@param s OffsiteState
 local function read(node, s)
-    local seen, found, record = s.sighting, signs.read(s.store), standing.record(node)
+    local seen, found, record = s.sighting, signs.read(s.store), mandate.record(node)
     local status = node.status()
     local was_live = record.was_live or has_been_live(s, found, status.cluster)
     if s.is_dropped or not (was_live or status.ready) then return end
@@ -127,9 +127,9 @@ local function read(node, s)
             others[#others + 1] = { sign = sign, runs = runs(node, seen, sign, me) }
         end
     end
-    standing.judge(node, { cluster = me.cluster, node = me.node, address = me.address, index = me.index,
-        is_copy = standing.is_copy(), is_restored = seen.is_restored, is_closed = s.is_closed(),
-        is_accepted = standing.is_accepted(node), is_established = seen.signed == "live" }, others)
+    mandate.judge(node, { cluster = me.cluster, node = me.node, address = me.address, index = me.index,
+        is_copy = mandate.is_copy(), is_restored = seen.is_restored, is_closed = s.is_closed(),
+        is_accepted = mandate.is_accepted(node), is_established = seen.signed == "live" }, others)
     note_neighbor(seen, me)
 end
 
@@ -142,14 +142,14 @@ local function alone(action, node, s, ...)
     return pcall(action, node, s, ...)
 end
 
---- Reads the signs, and has the standing decided. It raises the store's error, after which the stored verdict stands.
+--- Reads the signs, and has the mandate decided. It raises the store's error, after which the stored verdict stands.
 ---@param node table The functions that C provides to built-in commands.
 ---@param s OffsiteState
 function M.look(node, s)
     local ok, failure = alone(read, node, s)
     s.sighting.looked_ms, s.sighting.is_blind = node.status().uptime_ms, not ok
     if ok then return end
-    standing.end_start(node)
+    mandate.end_start(node)
     error(failure, 0)
 end
 
@@ -158,9 +158,9 @@ end
 ---@param s OffsiteState
 function M.watch(node, s)
     local seen, uptime_ms, pause_ms = s.sighting, node.status().uptime_ms, lasts_ms(node)
-    if standing.is_waiting() or not (seen.signs or seen.is_blind) then
-        pause_ms = standing.is_accepted(node) and not seen.is_blind and 0 or SOON_MS
-    elseif uptime_ms < ALERT_MS or standing.name() ~= "live" then
+    if mandate.is_waiting() or not (seen.signs or seen.is_blind) then
+        pause_ms = mandate.is_accepted(node) and not seen.is_blind and 0 or SOON_MS
+    elseif uptime_ms < ALERT_MS or mandate.name() ~= "live" then
         pause_ms = pause_ms // SIGNS_PER_LIFE
     end
     local is_due = not seen.looked_ms or uptime_ms >= seen.looked_ms + pause_ms
@@ -189,19 +189,19 @@ local function put(s, sign)
 end
 
 --- The first client's change after a start can turn a verdict, so it is told at once.
----@param facts StandingRecord|LifeSign
+---@param facts MandateRecord|LifeSign
 local function is_idle(facts) return facts.changed <= facts.starts[#facts.starts].index end
 
 ---@param s OffsiteState
 ---@param verdict Verdict
 local function write(node, s, verdict)
-    local seen, record = s.sighting, standing.record(node)
+    local seen, record = s.sighting, mandate.record(node)
     if verdict == "live" and seen.is_restored then records.declare(record, M.next_declaration(s)) end
     if verdict == "live" or verdict == "contested" then records.go_live(record) end
     local sign = own_sign(node, s)
     sign.verdict, sign.stopped = verdict, is_stopping or verdict ~= "live" and verdict ~= "contested" or nil
     seen.is_restored, record.signed = false, verdict ~= "copy" and sign.start or nil
-    standing.save(node)
+    mandate.save(node)
     put(s, sign)
     seen.was_idle = is_idle(sign)
     seen.signed, seen.signs[signs.key(sign, seen.serial)] = verdict, sign
@@ -210,7 +210,7 @@ end
 --- A clone that has acted as live tells its original that a person has since declared it a copy.
 ---@param s OffsiteState
 local function disown(node, s)
-    local record, me = standing.record(node), own_sign(node, s)
+    local record, me = mandate.record(node), own_sign(node, s)
     for key, sign in pairs(s.sighting.signs or {}) do
         if sign.start == record.signed and (record.is_presumed or sign.verdict == "contested") then
             if signs.is_fresh(sign, me, me.at) then return end -- This may be a clone of the one that wrote it.
@@ -226,19 +226,19 @@ end
 ---@param s OffsiteState
 ---@param may_begin boolean Whether the node has compared the store with its own history, and found nothing missing.
 function M.sign(node, s, may_begin)
-    local seen, status, is_last, verdict = s.sighting, node.status(), is_stopping, standing.name()
+    local seen, status, is_last, verdict = s.sighting, node.status(), is_stopping, mandate.name()
     if verdict == "live" and s.is_closed() then verdict = "behind" end
     local is_due = not seen.signed_ms or status.uptime_ms >= seen.signed_ms + lasts_ms(node) // SIGNS_PER_LIFE
     local action
     if verdict == "live" or verdict == "contested" then
         local is_news = seen.signed and not seen.failure
-            and (seen.signed ~= verdict or seen.was_idle and not is_idle((standing.record(node))))
+            and (seen.signed ~= verdict or seen.was_idle and not is_idle((mandate.record(node))))
         local may_sign = status.ready and (may_begin or seen.signed)
         action = (is_last and seen.signed or (is_due or is_news) and may_sign) and write
     elseif seen.signed then
-        action = seen.signed ~= verdict and not standing.is_waiting() and (is_due or not seen.failure) and write
+        action = seen.signed ~= verdict and not mandate.is_waiting() and (is_due or not seen.failure) and write
     elseif verdict == "copy" then
-        action = is_due and standing.record(node).signed and disown
+        action = is_due and mandate.record(node).signed and disown
     end
     if action and seen.signs and not seen.has_stopped then
         seen.signed_ms = status.uptime_ms
@@ -255,7 +255,7 @@ end
 ---@param s OffsiteState
 ---@param rivals Rival[] Those that were known at that comparison.
 function M.pass(node, s, rivals)
-    local record, status, passed, stopped = standing.record(node), node.status(), {}, {}
+    local record, status, passed, stopped = mandate.record(node), node.status(), {}, {}
     for _, rival in ipairs(rivals) do
         if rival.runs == false and rival.sign.node == status.id then stopped[signs.writer(rival.sign)] = rival end
     end

@@ -1,7 +1,7 @@
 --- The check of `doctor` for this node's off-site backups.
 -- luacheck: read globals now
 local proof = require "features.backups.node.proof"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 local uploader = require "features.backups.node.uploader"
 
 local M = {}
@@ -35,7 +35,7 @@ end
 ---@type HealthCheck
 function M.check(view)
     local state = uploader.state(view.node)
-    if not state or standing.problem(view.node) then return end
+    if not state or mandate.problem(view.node) then return end
     local lag_ms, failure = uploader.lag_ms(state), state.failure
     local row = { check = "offsite", status = "ok", advice = "",
         text = state.copied_ms and ("%s is %d s behind"):format(state.account.url, lag_ms // 1000)
@@ -45,7 +45,7 @@ function M.check(view)
         row.advice = failure and failure.hint
             or ("check the store, and run `backup-offsite --at %s`; the node keeps trying"):format(view.status.address)
     end
-    if state.aside_index and standing.contest() then
+    if state.aside_index and mandate.contest() then
         row.text, row.advice = ("%s keeps this node's changes aside"):format(state.account.url), "see the check `copy`"
     elseif state.aside_index and state.remote then
         row.text = ("%s keeps the later history, and is ready for the restore"):format(state.account.url)

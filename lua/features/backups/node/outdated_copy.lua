@@ -2,7 +2,7 @@
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 
 local END = -1 -- For node.try_restore().
 
@@ -42,7 +42,7 @@ end
 ---@param s OffsiteState
 ---@return boolean
 return function(node, s)
-    for _, rival in ipairs(standing.judgement().rivals) do
+    for _, rival in ipairs(mandate.judgement().rivals) do
         if rival.is_ahead and not rival.theirs.is_copy then return true end
     end
     local stored = offsite_files.list(s.store)

@@ -4,7 +4,7 @@
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 local stored_keys = require "features.backups.stored"
 local uploader = require "features.backups.node.uploader"
 
@@ -69,11 +69,11 @@ end
 ---@return AsideChanges[]
 function M.look(node)
     local state, list = uploader.state(node), {}
-    local is_live = state and standing.name() == "live" and not state.is_closed()
+    local is_live = state and mandate.name() == "live" and not state.is_closed()
     if state and is_live and next(state.store:list "aside/put-back-") then
         local stored = offsite_files.list(state.store)
         for _, copy in ipairs(offsite_files.put_back_copies(stored, node.status().cluster)) do
-            local is_own = copy.aside == standing.record(node).aside
+            local is_own = copy.aside == mandate.record(node).aside
             if not is_own then list[#list + 1] = changes_of(node, state.store, stored, copy) end
         end
     end
@@ -134,7 +134,7 @@ function M.find(node, cluster)
         for _, copy in ipairs(offsite_files.put_back_copies(stored, lacking)) do
             local was_decided = node.stored(stored_keys.done.prefix .. "aside:" .. copy.aside)
                 and is_decided(node, changes_of(node, state.store, stored, copy))
-            if not (is_listed[copy.aside] or was_decided or copy.aside == standing.record(node).aside) then
+            if not (is_listed[copy.aside] or was_decided or copy.aside == mandate.record(node).aside) then
                 parts[#parts + 1] = part_of(node, state.store, stored, copy)
             end
             is_listed[copy.aside] = true

@@ -11,7 +11,7 @@ local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
 local restored = require "features.backups.restored"
 local shell_word = require "base.shell_word"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 local successors = require "features.backups.node.successors"
 
 local M = {}
@@ -67,9 +67,9 @@ end
 ---@param node table
 ---@return RollbackProblem?
 function M.problem(node)
-    local mark = not (standing.is_copy() or standing.name() == "waiting") and (M.mark(node) or found) or nil
+    local mark = not (mandate.is_copy() or mandate.name() == "waiting") and (M.mark(node) or found) or nil
     if not mark then return nil end
-    local cause, uses_store = standing.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
+    local cause, uses_store = mandate.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
     local restore = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s")
         :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
     local problem = { code = "CONFLICT", message = MESSAGE, hint = "`usher doctor` says what to do", advice = restore,
@@ -201,7 +201,7 @@ end
 function M.tick(node)
     local archive, at_start = node.archive()
     if not archive then return end
-    if standing.is_copy() then return pcall(M.withdraw, node, true) end
+    if mandate.is_copy() then return pcall(M.withdraw, node, true) end
     if not archive_search and node.status().ready and (at_start.is_compared or M.has_later_archive(node)) then
         archive_search = "running"
         local _ <close> = setmetatable({}, { __close = function() archive_search = "done" end })
@@ -233,8 +233,8 @@ end
 ---@param node table
 ---@param s OffsiteState
 function M.follow_verdict(node, s)
-    local judgement = standing.judgement()
-    if judgement.cause and (judgement.standing == "behind" or judgement.standing == "replaced") then
+    local judgement = mandate.judgement()
+    if judgement.cause and (judgement.mandate == "behind" or judgement.mandate == "replaced") then
         is_overruling = false
         local sign = judgement.cause.sign
         if not M.is_closed(node) then report_store(node, s, sign.index, sign.cluster) end
@@ -245,10 +245,10 @@ end
 
 --- Returns whether a clone may still add to the store's history. The signs of life then decide, and not the files.
 local function is_disputed()
-    for _, rival in ipairs(standing.judgement().rivals) do
+    for _, rival in ipairs(mandate.judgement().rivals) do
         if rival.fork and (rival.runs or rival.runs == nil and not rival.is_past) then return true end
     end
-    return standing.name() == "contested"
+    return mandate.name() == "contested"
 end
 
 --- Returns whether another member has written a branch although this node is alone. The node's data is then from
@@ -273,7 +273,7 @@ local function check_branches(node, s, forks)
         branch.has_changes = branch.has_changes or shows_growth(node, s, branch)
         if branch.has_changes then last = math.max(last, branch.last) end
     end
-    if last == 0 or is_overruling or standing.judgement().overrules then return list end
+    if last == 0 or is_overruling or mandate.judgement().overrules then return list end
     report_store(node, s, last)
     return {}
 end
@@ -358,9 +358,9 @@ end
 ---@return boolean has_changed Whether the listing is outdated now.
 function M.compare_store(node, s)
     M.tick(node)
-    local status, new, compared, rivals = node.status(), {}, s.compared or {}, standing.judgement().rivals
+    local status, new, compared, rivals = node.status(), {}, s.compared or {}, mandate.judgement().rivals
     local files = offsite_reader.choose(s.remote, { cluster = status.cluster })
-    if M.problem(node) and files[1] and found and found.last < files[#files].index and not standing.judgement().cause
+    if M.problem(node) and files[1] and found and found.last < files[#files].index and not mandate.judgement().cause
         and lacks(node, files[#files].index) then
         report_store(node, s, files[#files].index) -- The store has more than the archive.
     end
@@ -376,7 +376,7 @@ function M.compare_store(node, s)
         or new[1] and downloads.with(node, s.store, new, function(download)
             return (branches.compare(node, download))
         end)
-    if standing.is_waiting() then -- The last start may still run, so its files stay.
+    if mandate.is_waiting() then -- The last start may still run, so its files stay.
         if s.has_branch then check_branches(node, s, {}) end
         return false
     end
@@ -394,19 +394,19 @@ end
 function M.release(node)
     if not is_holding then return end
     is_holding = false
-    standing.hold_writes(node, 0)
+    mandate.hold_writes(node, 0)
 end
 
 --- A clone whose original turns out to be gone was put back, and must not have sold meanwhile.
 local function may_be_put_back()
-    local cause = standing.judgement().cause
-    return standing.is_waiting() and cause and cause.is_ahead
+    local cause = mandate.judgement().cause
+    return mandate.is_waiting() and cause and cause.is_ahead
 end
 
 --- Returns whether the node has read its archive, and knows from its stored settings whether it has a store.
 local function can_compare(node)
     if may_be_put_back() then return false end
-    if standing.name() == "waiting" then return true end -- Its archive may be paused.
+    if mandate.name() == "waiting" then return true end -- Its archive may be paused.
     local status, archive, at_start = node.status(), node.archive()
     local is_read = (at_start.is_compared or at_start.index > status.applied)
         and (archive.index > 0 or not node.offsite())
@@ -419,22 +419,22 @@ end
 ---@param run_round fun(node: table, is_urgent?: boolean)
 function M.guard_round(node, run_round)
     if has_started or not node.archive() then return run_round(node) end
-    local wait_ms, began_ms = standing.wait_ms(node), node.status().uptime_ms
+    local wait_ms, began_ms = mandate.wait_ms(node), node.status().uptime_ms
     local deadline = began_ms + wait_ms
-    standing.hold_writes(node, wait_ms)
+    mandate.hold_writes(node, wait_ms)
     if was_alone == nil then was_alone = #node.members() == 1 and select(2, node.archive()).log_index > 0 end
     downloads.clear(node)
     while not can_compare(node) and node.status().uptime_ms < deadline do
         local status = node.status()
         if status.leader == "" or may_be_put_back() then
             deadline = status.uptime_ms + wait_ms
-            standing.hold_writes(node, wait_ms + WAIT_MS)
+            mandate.hold_writes(node, wait_ms + WAIT_MS)
             if status.leader == "" and status.uptime_ms > began_ms + WAIT_MS then return run_round(node) end
         end
         sleep(POLL_SECONDS)
     end
     has_started, is_holding = true, true
-    standing.hold_writes(node, math.max(0, deadline - node.status().uptime_ms))
+    mandate.hold_writes(node, math.max(0, deadline - node.status().uptime_ms))
     M.tick(node)
     run_round(node, true)
     if is_holding and may_be_put_back() then -- The round was the first to read the signs.

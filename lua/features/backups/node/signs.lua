@@ -1,7 +1,7 @@
 --- The signs of life in the off-site store (docs/internals/cluster.md#copies). Each start of a node that is no copy
 --- has its own. All their times are by the store's clock.
 -- luacheck: read globals json
-local records = require "features.backups.standing.record"
+local records = require "features.backups.mandate.record"
 
 local M = {}
 
@@ -21,7 +21,7 @@ local FOLDER = "alive/"
 ---@field since integer When the cluster wrote its first sign.
 ---@field stopped? boolean The node wrote it as it stopped.
 ---@field start string The ID of the last of `starts`. Version 0.7.0 writes neither this nor what follows.
----@field starts NodeStart[] This and the next four are from the node's StandingRecord.
+---@field starts NodeStart[] This and the next four are from the node's MandateRecord.
 ---@field changed integer
 ---@field declared integer
 ---@field verdict? Verdict

@@ -8,7 +8,7 @@ local offsite_files = require "features.backups.offsite_files"
 local old_versions = require "features.backups.node.old_versions"
 local rollback = require "features.backups.node.rollback"
 local s3 = require "base.s3"
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 
 local M = {}
 
@@ -41,7 +41,7 @@ local HEADER_BYTES = offsite_files.HEADER_BYTES
 ---@field is_wanted? boolean An admin has asked for a copy.
 ---@field is_waiting? boolean The last round wrote nothing, because this cluster may be a copy.
 ---@field sighting Sighting
----@field judged? string The standing and the rivals at the last comparison.
+---@field judged? string The mandate and the rivals at the last comparison.
 ---@field has_branch? any The store may have entries of this cluster that are not in its log.
 ---@field beaten? Rival[] The rivals whose histories the store no longer has, until their signs are deleted.
 ---@field rewrites { key?: string, count: integer } The object that was written last, and how often.
@@ -221,8 +221,8 @@ end
 --- Keeps what a cluster has done since it was put back apart from the store's history, for `carry-over`. That needs
 --- the state at the time of the copy, so it begins with the newest full backup that both histories have.
 local function send_aside(node, s, folder, files)
-    local record, mark, archive, at_start = standing.record(node), rollback.mark(node), node.archive()
-    if not (mark or standing.contest()) then return end
+    local record, mark, archive, at_start = mandate.record(node), rollback.mark(node), node.archive()
+    if not (mark or mandate.contest()) then return end
     if not rollback.has_later_archive(node) then
         local label = record.aside
             or offsite_files.put_back_label(mark and mark.since or now(), mark and mark.index or at_start.log_index)
@@ -240,10 +240,10 @@ local function send_aside(node, s, folder, files)
     s.aside_index = archive.index
 end
 
---- Describes the standing and the stopped rivals. The store is compared again whenever that changes.
+--- Describes the mandate and the stopped rivals. The store is compared again whenever that changes.
 local function judged_text()
-    local words = { standing.name() }
-    for _, rival in ipairs(standing.judgement().rivals) do
+    local words = { mandate.name() }
+    for _, rival in ipairs(mandate.judgement().rivals) do
         words[#words + 1] = rival.fork and rival.runs == false and rival.sign.start .. rival.sign.at or nil
     end
     table.sort(words)
@@ -252,13 +252,13 @@ end
 
 --- Of two contested clusters, the one that notices it first leaves the store's history to the other.
 local function gives_way(node, s)
-    local cause = standing.judgement().cause
-    return standing.record(node).aside or not (cause and cause.sign.aside) and s.sighting.signed ~= "contested"
+    local cause = mandate.judgement().cause
+    return mandate.record(node).aside or not (cause and cause.sign.aside) and s.sighting.signed ~= "contested"
 end
 
 --- Deletes what the store no longer needs once it has all of this node's history.
 local function tidy(node, s)
-    local record, beaten = standing.record(node), s.beaten
+    local record, beaten = mandate.record(node), s.beaten
     if not (beaten and s.sighting.signed == "live") then return end
     if record.aside then s.store:remove_aside(record.aside) end
     record.aside, s.beaten = nil, nil
@@ -283,13 +283,13 @@ local function run_round(node, s)
         lookout.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
         s.judged = judged_text()
         s.remote, s.listed_ms, s.is_compared = offsite_files.list(s.store), now(), false
-    elseif not s.sighting.signs or s.is_waiting and not standing.problem(node) then
+    elseif not s.sighting.signs or s.is_waiting and not mandate.problem(node) then
         lookout.look(node, s)
     end
     local began_ms, archive, status = now(), node.archive(), node.status()
     rollback.follow_verdict(node, s)
-    s.is_waiting = not s.sighting.signs or standing.problem(node) ~= nil or awaits_resume(node, s, status.cluster)
-    if s.is_waiting and standing.name() ~= "unsure" or archive.index == 0 and not archive.error then return end
+    s.is_waiting = not s.sighting.signs or mandate.problem(node) ~= nil or awaits_resume(node, s, status.cluster)
+    if s.is_waiting and mandate.name() ~= "unsure" or archive.index == 0 and not archive.error then return end
     local folder = offsite_files.folder_of(status.address)
     local all_files = local_files(node, s, folder)
     -- An earlier cluster's files stay here, because they may be those of a copy that was put back.
@@ -303,8 +303,8 @@ local function run_round(node, s)
         s.is_compared = true
     end
     rollback.release(node)
-    if s.is_waiting or standing.problem(node) then return end
-    local problem = rollback.problem(node) or gives_way(node, s) and standing.contest()
+    if s.is_waiting or mandate.problem(node) then return end
+    local problem = rollback.problem(node) or gives_way(node, s) and mandate.contest()
     if problem then send_aside(node, s, folder, files) else s.aside_index = nil end
     lookout.sign(node, s, s.compared ~= nil)
     if problem then return problem end
@@ -331,7 +331,7 @@ local function new_state(node, account)
         sighting = lookout.new_sighting(), rewrites = { count = 0 },
         is_closed = function() return rollback.is_closed(node) end }
     s.store = guarded_store.new(s3.open(account, send, now), function()
-        return lone_history_problem(node) or standing.problem(node) or rollback.problem(node) or not s.compared and {
+        return lone_history_problem(node) or mandate.problem(node) or rollback.problem(node) or not s.compared and {
             code = "CONFLICT", hint = "run `backup-offsite`",
             message = "this node has not compared the store with its own history yet" } or nil
     end)
@@ -346,7 +346,7 @@ function M.state(node)
     if not (account and state and is_same(account, state.account)) then
         if state then
             state.is_dropped = true
-            standing.forget_signs()
+            mandate.forget_signs()
         end
         state = account and new_state(node, account)
     end
@@ -405,7 +405,7 @@ function M.keep_alive(node)
     lookout.watch(node, s)
     if judged_text() ~= before then s.due_ms = 0 end
     -- A round says first where a contested node keeps its files.
-    if standing.contest() and s.sighting.signed ~= "contested" and not s.failure then return end
+    if mandate.contest() and s.sighting.signed ~= "contested" and not s.failure then return end
     lookout.sign(node, s, s.is_waiting == false and (s.compared or s.failure) ~= nil and not s.sighting.is_blind)
 end
 
@@ -431,7 +431,7 @@ function M.finish(node)
     local function stored() return s.aside_index or s.index end
     local signs_off = s.sighting.signed and not rollback.problem(node)
     lookout.stop()
-    M.await(node, s, standing.wait_ms(node),
+    M.await(node, s, mandate.wait_ms(node),
         function() return stored() >= index and (s.sighting.has_stopped or not signs_off) end)
     if stored() >= index then return end
     log.warn(("the off-site store is behind: %s, and this node has %d%s; start the node again, and run "

@@ -29,7 +29,7 @@ end
 --- Returns why a member cannot serve a buyer to the end although it stores writes, or nil.
 ---@param member table
 ---@return string?
-function M.of_standing(member)
+function M.of_mandate(member)
     local vitals = member.reachable and member.vitals or {}
     return vitals.waits and "its payments wait until the off-site store shows that it is live"
         or vitals.is_unsure and "its mails and refunds wait until the off-site store shows that no clone of it runs"
@@ -64,7 +64,7 @@ end
 function M.may_stop(node, address, index)
     local stopped = { [address] = true }
     for _, member in ipairs(node.members()) do
-        if M.of_standing(member) then stopped[member.address] = true end
+        if M.of_mandate(member) then stopped[member.address] = true end
     end
     return node.quorum { stopped = stopped, index = index }.can_commit
 end

@@ -51,13 +51,13 @@ static void put_reason(struct buf *b, const char *text)
     json_put_string(b, span_of(text));
 }
 
-/* Returns the leader's STANDING_ flags, or 0 without a leader. */
-static uint64_t leader_standing(const struct http *h, const struct cluster_status *st)
+/* Returns the leader's MANDATE_ flags, or 0 without a leader. */
+static uint64_t leader_mandate(const struct http *h, const struct cluster_status *st)
 {
     for (size_t i = 0; i < st->members_count; i++) {
         const struct cluster_member *m = &st->members[i];
         if (m->leader) {
-            return m->self ? scripts_standing_flags(h->o.scripts) : m->vitals.policy_state;
+            return m->self ? scripts_mandate_flags(h->o.scripts) : m->vitals.policy_state;
         }
     }
     return 0;
@@ -79,7 +79,7 @@ void monitoring_ready(struct http_exchange *x)
     } else {
         struct cluster_status st;
         cluster_status(c, &st);
-        if ((leader_standing(h, &st) & STANDING_NO_LEDGER) != 0) {
+        if ((leader_mandate(h, &st) & MANDATE_NO_LEDGER) != 0) {
             put_reason(&reasons, "the leader lacks later changes, and takes no payments");
         }
         /* `waiting` and `leader` are strings, which are empty if there is nothing to report. */
@@ -99,11 +99,11 @@ void monitoring_ready(struct http_exchange *x)
         if (cluster_check_own_faults(c, &e) != 0) {
             put_reason(&reasons, e.message);
         }
-        if ((scripts_standing_flags(h->o.scripts) & STANDING_WAITS) != 0) {
+        if ((scripts_mandate_flags(h->o.scripts) & MANDATE_WAITS) != 0) {
             put_reason(&reasons,
                        "payments wait until the off-site store shows that this node is live");
         }
-        if ((scripts_standing_flags(h->o.scripts) & STANDING_REPLACED) != 0) {
+        if ((scripts_mandate_flags(h->o.scripts) & MANDATE_REPLACED) != 0) {
             put_reason(&reasons, "another cluster has replaced this one");
         }
         if (cluster_draining(c)) {

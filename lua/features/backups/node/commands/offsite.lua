@@ -3,16 +3,16 @@ local node = ...
 local proof = node.require "features.backups.node.proof"
 local put_back = node.require "features.backups.node.put_back"
 local rollback = node.require "features.backups.node.rollback"
-local standing = node.require "features.backups.node.standing"
+local mandate = node.require "features.backups.node.mandate"
 local uploader = node.require "features.backups.node.uploader"
 
 local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 
 local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
-if node.gate then standing.load(node) end
+if node.gate then mandate.load(node) end
 every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
-every_ms(250, function() standing.tick(node) end, { at_start = true })
+every_ms(250, function() mandate.tick(node) end, { at_start = true })
 every_ms(250, function() uploader.keep_alive(node) end)
 every_ms(250, function() put_back.tick(node) end)
 every_ms(1000, function() rollback.tick(node) end)
@@ -24,7 +24,7 @@ every_ms(1000, function()
     local state = uploader.state(node)
     node.gauge("usher_offsite_lag_seconds",
         "How long the off-site store has lacked the newest entries. Absent without a store.",
-        state and not standing.is_copy() and uploader.lag_ms(state) // 1000 or nil)
+        state and not mandate.is_copy() and uploader.lag_ms(state) // 1000 or nil)
 end)
 
 local function copy_now(ctx, req)
@@ -42,13 +42,13 @@ local function copy_now(ctx, req)
         if now() > deadline then
             return nil, "the copy is not complete yet; it continues", "LIMIT", "`doctor` shows when it is"
         end
-        local copy = standing.is_copy() and standing.problem(node)
+        local copy = mandate.is_copy() and mandate.problem(node)
         if copy then return nil, copy.message, copy.code, copy.hint end
         if req.dry_run and state.rounds > rounds_before and state.is_waiting and select(3, node.jobs()) then
             return nil, "this cluster does not write to the store yet", "CONFLICT",
                 "if it was restored and has replaced the original, run `jobs resume`"
         end
-        if not standing.is_waiting() then uploader.hurry(state, req.dry_run) end
+        if not mandate.is_waiting() then uploader.hurry(state, req.dry_run) end
         sleep(POLL_SECONDS)
     end
     if state.failure then return nil, state.failure.message, "CONFLICT", state.failure.hint end

@@ -3,7 +3,7 @@ local node = ...
 local lookout = node.require "features.backups.node.lookout"
 local reject = node.require("base.errors").reject
 local rollback = node.require "features.backups.node.rollback"
-local standing = node.require "features.backups.node.standing"
+local mandate = node.require "features.backups.node.mandate"
 local uploader = node.require "features.backups.node.uploader"
 
 local POLL_SECONDS, SETTLE_MS = 0.1, 30000
@@ -11,7 +11,7 @@ local POLL_SECONDS, SETTLE_MS = 0.1, 30000
 --- Returns the sign of a rival that acts as live, and may still run.
 ---@return LifeSign?
 local function fresh_sign()
-    for _, rival in ipairs(standing.judgement().rivals) do
+    for _, rival in ipairs(mandate.judgement().rivals) do
         if rival.runs ~= false then return rival.sign end
     end
 end
@@ -40,7 +40,7 @@ local function check_original(ctx, state, is_forced)
             "if it is off, add --force")
     end
     local original = fresh_sign()
-    local is_clone = original and standing.is_copy() and original.cluster == node.status().cluster
+    local is_clone = original and mandate.is_copy() and original.cluster == node.status().cluster
     original = (is_clone or not is_forced) and running_original(ctx, state) or nil
     if not original then return end
     local closure = rollback.problem(node)
@@ -60,12 +60,12 @@ local function check_sales(ctx, state, is_staging)
         or closure and closure.hint
         or ("if the store's later changes were tests, add --force; if they are real, stop every node, move its data "
             .. "directory away, and run `usher restore --offsite %s`"):format(state.account.url)
-    local this = standing.is_copy() and "this copy" or "this cluster"
+    local this = mandate.is_copy() and "this copy" or "this cluster"
     reject("CONFLICT", is_read and this .. " lacks changes that the off-site store has, so it could sell seats twice"
         or ("cannot compare %s with the off-site store: %s"):format(this, text_of(result)), remedy)
 end
 
-local function is_live() return standing.name() == "live" and not rollback.is_closed(node) end
+local function is_live() return mandate.name() == "live" and not rollback.is_closed(node) end
 
 --- Does all that can refuse, or that needs a majority of the copy. Returns whether there is anything to promote.
 local function prepare(ctx, req)
@@ -74,10 +74,10 @@ local function prepare(ctx, req)
     end
     while select(2, node.settings()) do sleep(POLL_SECONDS) end
     local state = uploader.state(node)
-    if state and pcall(lookout.look, node, state) and standing.judgement().overrules then
+    if state and pcall(lookout.look, node, state) and mandate.judgement().overrules then
         rollback.follow_verdict(node, state) -- A clone has just been declared a copy.
     end
-    if is_live() or standing.contest() then return not is_live() end
+    if is_live() or mandate.contest() then return not is_live() end
     local closure = rollback.problem(node)
     if closure and (rollback.has_later_archive(node) or not (closure.uses_store or req.force)) then
         error(closure, 0)
@@ -91,7 +91,7 @@ local function prepare(ctx, req)
     end
     -- Its jobs may stem from tests, or the original may have run them. A member that has missed the promotion of the
     -- others has no leader.
-    if standing.is_copy() and not (req.force and node.status().leader == "") then
+    if mandate.is_copy() and not (req.force and node.status().leader == "") then
         local is_paused, message, code, hint = usher.call("usher:jobs", "pause")
         if not is_paused then reject(code, message, hint) end
     end
@@ -99,9 +99,9 @@ local function prepare(ctx, req)
 end
 
 local function commit(req)
-    local state, was_copy = uploader.state(node), standing.is_copy()
+    local state, was_copy = uploader.state(node), mandate.is_copy()
     rollback.overrule(node)
-    standing.promote(node, lookout.next_declaration(state))
+    mandate.promote(node, lookout.next_declaration(state))
     rollback.withdraw(node, not req.force) -- After --force, the seats of the missing sales must not be sold first.
     if state then uploader.hurry(state) end
     if state and not was_copy then -- `carry-over` needs the other's changes aside. A copy may have no leader now.
@@ -115,7 +115,7 @@ local function await(ctx)
     while select(2, node.settings()) do sleep(POLL_SECONDS) end
     if not uploader.state(node) then return { changed = false, no_store = true } end
     ctx:progress "waiting to see whether the original still runs"
-    return { changed = false, copy = standing.await(node) and true }
+    return { changed = false, copy = mandate.await(node) and true }
 end
 
 local function run(ctx, req)
@@ -124,7 +124,7 @@ local function run(ctx, req)
     if req.step == "promote" then return prepare(ctx, req) and commit(req) or { changed = false } end
     if req.step == "await" then return await(ctx) end
     if not node.config().trial then reject("CONFLICT", "this node is no trial") end
-    if req.step == "begin" then standing.begin_promotion(node) else standing.undo_promotion(node) end
+    if req.step == "begin" then mandate.begin_promotion(node) else mandate.undo_promotion(node) end
     return { changed = true }
 end
 

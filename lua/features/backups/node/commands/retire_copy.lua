@@ -105,7 +105,7 @@ return command {
         if problem and req.step == "get" then reject("CONFLICT", problem, hint) end
         if not state then return {} end
         if state.is_waiting and req.step ~= "get" then
-            local copy = node.require("features.backups.node.standing").problem(node)
+            local copy = node.require("features.backups.node.mandate").problem(node)
             if copy then error(copy, 0) end
             reject("CONFLICT", "the store has another cluster's backups", "unless this is a trial, run `jobs resume`")
         end

@@ -129,13 +129,13 @@ return {
             -- The entry fits into the space that a full disk keeps for Raft.
             local disk_problem = node.disk_problem()
             if disk_problem then return nil, disk_problem, "NOSPACE", "`doctor` shows every disk" end
-            local problem = node.require("features.backups.node.standing").contest()
+            local problem = node.require("features.backups.node.mandate").contest()
                 or node.require("features.backups.node.rollback").problem(node)
             if problem then return nil, problem.message, problem.code, "`doctor` says what to do" end
             local members = node.members(entry.index)
             local latency, may_stop, why = {}, json.list(), write_faults.broken_links(members)
             for _, member in ipairs(members) do
-                local v, fault = member.vitals, member.fault or write_faults.of_standing(member)
+                local v, fault = member.vitals, member.fault or write_faults.of_mandate(member)
                 if fault then why[#why + 1] = member.address .. ": " .. fault end
                 local draining = member.reachable and v and v.draining
                 if member.self then draining = node.drain() end

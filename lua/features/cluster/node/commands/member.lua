@@ -74,8 +74,8 @@ end
 --- The function prints each new stage, and repeats the current stage every few seconds. Returns the final state, or
 --- nil, message, code and hint.
 local function run_change(ctx, kind, address, new_address, timeout_ms, force)
-    local standing = node.require "features.backups.node.standing"
-    if (kind == "add" or kind == "replace") and standing.is_copy() then
+    local mandate = node.require "features.backups.node.mandate"
+    if (kind == "add" or kind == "replace") and mandate.is_copy() then
         return nil, "this cluster is a copy, and a new node could not tell that; nothing was changed", "CONFLICT",
             "add nodes after `usher promote`"
     end

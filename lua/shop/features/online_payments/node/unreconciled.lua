@@ -3,7 +3,7 @@
 -- luacheck: read globals now usher
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
-local standing = require "features.backups.node.standing"
+local mandate = require "features.backups.node.mandate"
 local stored = require "features.plugins.stored"
 
 local M = {}
@@ -54,11 +54,11 @@ end
 ---@type HealthCheck
 function M.check(view)
     local node, rows = view.node, {}
-    if not recent_restore(node) or standing.problem(node) or rollback.problem(node) then return end
+    if not recent_restore(node) or mandate.problem(node) or rollback.problem(node) then return end
     local status = usher.call("usher:restore-status", { ["local"] = true })
     if not status or status.cluster and status.conflicts ~= 0 then return end
     local is_original_gone = false
-    for _, rival in ipairs(standing.judgement().rivals) do
+    for _, rival in ipairs(mandate.judgement().rivals) do
         if rival.sign.cluster ~= view.status.cluster then
             is_original_gone = rival.runs == false
             if not is_original_gone then break end

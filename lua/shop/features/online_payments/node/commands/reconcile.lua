@@ -94,7 +94,7 @@ local function reconcile(ctx, req)
     if req.refund and req.to then
         return nil, "--refund covers the time until now", "BADARG", req.day and "leave out --day" or "leave out --to"
     end
-    local copy = req.refund and node.require("features.backups.node.standing").await(node)
+    local copy = req.refund and node.require("features.backups.node.mandate").await(node)
     if copy then return nil, copy.message, copy.code, copy.hint end
     if req.refund and select(3, node.jobs()) then
         return nil, "the jobs are paused, as in a restored copy whose original may still have these orders", "CONFLICT",

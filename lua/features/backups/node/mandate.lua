@@ -1,9 +1,9 @@
---- Keeps this node's standing (docs/internals/cluster.md#copies), and sets the gate (src/script/gate.h) accordingly.
---- standing/judge.lua decides it, from the signs of life that node/lookout.lua reads.
+--- Keeps this node's mandate (docs/internals/cluster.md#copies), and sets the gate (src/script/gate.h) accordingly.
+--- mandate/judge.lua decides it, from the signs of life that node/lookout.lua reads.
 -- luacheck: read globals json log now
 local crypto = require "usher.crypto"
-local judge = require "features.backups.standing.judge"
-local records = require "features.backups.standing.record"
+local judge = require "features.backups.mandate.judge"
+local records = require "features.backups.mandate.record"
 
 local M = {}
 
@@ -12,7 +12,7 @@ local GATES = { live = "open", behind = "open", unsure = "no jobs", contested = 
     replaced = "shut", copy = "shut" }
 
 local record, saved_text, saved_ms = records.from(nil), "", 0
-local judgement = { standing = "live", rivals = {} } ---@type Judgement
+local judgement = { mandate = "live", rivals = {} } ---@type Judgement
 local machine, boot, saved_machine = 0, 0, nil
 local copy_since ---@type integer? What the file `copy` says.
 local is_provisional = false -- That file only keeps a trial a copy while `promote` checks on the original.
@@ -25,15 +25,15 @@ local doubt_ends_ms = 0 -- The uptime at which the sign expires because of which
 ---@return integer ms
 function M.wait_ms(node) return node.config().archive.offsite_wait_ms or WAIT_MS end
 
----@return Standing
-function M.name() return judgement.standing end
+---@return Mandate
+function M.name() return judgement.mandate end
 
 ---@return Judgement
 function M.judgement() return judgement end
 
 --- Returns whether the node waits to learn if another with its data still runs.
 ---@return boolean
-function M.is_waiting() return judgement.standing == "waiting" or judgement.standing == "unsure" end
+function M.is_waiting() return judgement.mandate == "waiting" or judgement.mandate == "unsure" end
 
 ---@return boolean
 function M.is_copy() return copy_since ~= nil end
@@ -61,13 +61,13 @@ function M.problem(node)
     if not M.is_waiting() then return nil end
     return { code = "CONFLICT", hint = "wait until that is known, which takes under a minute",
         message = ("%s wait, because another node with this data may still run at %s"):format(
-            judgement.standing == "waiting" and "payments, mails and refunds" or "mails and refunds", running) }
+            judgement.mandate == "waiting" and "payments, mails and refunds" or "mails and refunds", running) }
 end
 
 --- Returns what a contested node says, or nil.
 ---@return { code: string, message: string, hint: string }?
 function M.contest()
-    if judgement.standing ~= "contested" then return nil end
+    if judgement.mandate ~= "contested" then return nil end
     return { code = "CONFLICT", hint = "if this is the real one, run `usher promote` here; otherwise run it there",
         message = ("this cluster and a clone of it%s may sell the same seats, so both hold their mails and refunds")
             :format(judgement.cause and " at " .. judgement.cause.sign.address or "") }
@@ -106,7 +106,7 @@ end
 --- Returns the record, with the newest change.
 ---@param node table
 ---@param status? table The node's status, if the caller has just read it.
----@return StandingRecord record, integer machine, integer boot
+---@return MandateRecord record, integer machine, integer boot
 function M.record(node, status)
     if not has_begun then begin(node) end
     local applied = (status or node.status()).applied
@@ -139,7 +139,7 @@ local function gate_of_start(node)
 end
 
 local function pass_on(node, gate, waits_for_writes)
-    local name = judgement.standing
+    local name = judgement.mandate
     local is_undecided = is_starting and name == "live"
     local flags = { is_copy = copy_since ~= nil or is_trial(node),
         copy_since = not is_provisional and copy_since or nil,
@@ -155,7 +155,7 @@ end
 ---@param node table
 ---@param status? table The node's status, if the caller has just read it.
 function M.set_gate(node, status)
-    local gate = is_starting and judgement.standing == "live" and gate_of_start(node) or GATES[judgement.standing]
+    local gate = is_starting and judgement.mandate == "live" and gate_of_start(node) or GATES[judgement.mandate]
     status = status or node.status()
     pass_on(node, gate, status.role == "leader" and status.uptime_ms < held_until_ms)
 end
@@ -169,14 +169,14 @@ function M.hold_writes(node, ms)
     M.set_gate(node)
 end
 
----@return Standing
-local function stored_standing()
+---@return Mandate
+local function stored_mandate()
     if copy_since then return "copy" end
     return (record.verdict == "contested" or record.verdict == "replaced") and record.verdict or "live"
 end
 
 --- Forgets what the signs have shown, but not the stored verdict.
-function M.forget_signs() judgement = { standing = stored_standing(), rivals = {} } end
+function M.forget_signs() judgement = { mandate = stored_mandate(), rivals = {} } end
 
 --- Keeps the gate and the files up to date. It has a timer of its own, because a store may hang.
 ---@param node table
@@ -245,17 +245,17 @@ end
 ---@param me JudgedNode
 ---@param seen SeenSign[]
 function M.judge(node, me, seen)
-    local before = judgement.standing
+    local before = judgement.mandate
     judgement = judge(M.record(node), me, seen)
     local cause = judgement.cause
     doubt_ends_ms = node.status().uptime_ms + (cause and cause.sign.lasts_ms or 0)
-    if judgement.standing == "copy" and not copy_since then
+    if judgement.mandate == "copy" and not copy_since then
         record.copied = cause and cause.fork or record.starts[1].index
         mark_copy(node, true)
     end
     M.save(node)
     M.end_start(node)
-    local problem = judgement.standing ~= before and (M.problem(node) or M.contest())
+    local problem = judgement.mandate ~= before and (M.problem(node) or M.contest())
     if problem then log.warn(("%s; %s"):format(problem.message, problem.hint)) end
 end
 

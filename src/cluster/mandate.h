@@ -1,14 +1,14 @@
 /* Keeps a copy of a cluster away from the members and the archive of its original.
- * lua/features/backups/node/standing.lua says what a node is. */
-#ifndef USHER_CLUSTER_STANDING_H
-#define USHER_CLUSTER_STANDING_H
+ * lua/features/backups/node/mandate.lua says what a node is. */
+#ifndef USHER_CLUSTER_MANDATE_H
+#define USHER_CLUSTER_MANDATE_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;
 
-struct standing {
+struct mandate {
     bool is_copy;
     /* When the node's data was marked as a copy's, or 0. Such a node may have the cluster ID of its
      * original, so it connects only to nodes that are marked too. */
@@ -16,7 +16,7 @@ struct standing {
     bool pauses_archive; /* The node may yet turn out to be a copy. */
 };
 
-/* A node starts with a zeroed standing. This also makes its next status report due. */
-void cluster_set_standing(struct cluster *c, const struct standing *standing);
+/* A node starts with a zeroed mandate. This also makes its next status report due. */
+void cluster_set_mandate(struct cluster *c, const struct mandate *mandate);
 
 #endif

@@ -6,7 +6,7 @@ local worlds = require "spec.unit.backups.clone_world"
 
 local STEPS = tonumber(os.getenv "USHER_STEPS" or 5)
 
-local function acts(node) return node.runs and node.standing == "live" and not (node.is_closed or node.is_restored) end
+local function acts(node) return node.runs and node.mandate == "live" and not (node.is_closed or node.is_restored) end
 
 --- Returns the law that a world breaks once its store is up, and its nodes have seen each other.
 local function broken_law(w)
@@ -44,7 +44,7 @@ local function check(w, story, failures)
         worlds.wait(settled, first)
         local law = broken_law(settled)
         if law and #failures < 12 then
-            failures[#failures + 1] = ("%s (%s, %s) after%s"):format(law, settled.a.standing, settled.b.standing, story)
+            failures[#failures + 1] = ("%s (%s, %s) after%s"):format(law, settled.a.mandate, settled.b.mandate, story)
         end
         if law then return false end
     end
@@ -72,12 +72,12 @@ local function explore(first)
 end
 
 for _, kind in ipairs { "machines", "containers" } do
-    it(("the standing of %s obeys the laws after any %d steps"):format(kind, STEPS), function()
+    it(("the mandate of %s obeys the laws after any %d steps"):format(kind, STEPS), function()
         local reached = {}
-        local failures = explore(worlds.new(kind == "containers", function(standing) reached[standing] = true end))
+        local failures = explore(worlds.new(kind == "containers", function(mandate) reached[mandate] = true end))
         assert(not failures[1], table.concat(failures, "\n"))
-        for _, standing in ipairs { "live", "copy", "waiting", "unsure", "contested", "behind", "replaced" } do
-            assert(reached[standing], "no node was ever " .. standing)
+        for _, mandate in ipairs { "live", "copy", "waiting", "unsure", "contested", "behind", "replaced" } do
+            assert(reached[mandate], "no node was ever " .. mandate)
         end
     end)
 end

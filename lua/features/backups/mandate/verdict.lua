@@ -4,7 +4,7 @@
 ---@alias Verdict "live"|"copy"|"contested"|"behind"|"replaced"
 
 --- What is known about one of the two, compared with the other.
----@class StandingFacts
+---@class MandateFacts
 ---@field declared integer When a person last declared it live, or 0.
 ---@field is_copy? boolean
 ---@field is_new? boolean It was restored or has come to another machine or address, and has not been live since.
@@ -16,13 +16,13 @@
 ---@field has_moved? boolean It has changed its machine, address or cluster ID since they parted.
 ---@field is_established? boolean It has been found live since its start.
 
----@param one StandingFacts
----@param other StandingFacts
+---@param one MandateFacts
+---@param other MandateFacts
 local function is_idle_clone(one, other) return one.has_moved and not (other.has_moved or one.is_ahead) end
 
 --- Returns what `me`, which runs, is.
----@param me StandingFacts
----@param other StandingFacts
+---@param me MandateFacts
+---@param other MandateFacts
 ---@return Verdict
 return function(me, other)
     local closed = other.runs and "replaced" or "behind"

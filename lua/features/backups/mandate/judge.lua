@@ -1,10 +1,10 @@
 --- Derives the facts for verdict.lua from a node's record and the others' signs of life, and stores the verdict in the
 --- record. It does no I/O, and reads no clock.
-local decide = require "features.backups.standing.verdict"
-local records = require "features.backups.standing.record"
+local decide = require "features.backups.mandate.verdict"
+local records = require "features.backups.mandate.record"
 
 --- Two more states last until a fresh sign is renewed or expires. "unsure" holds the jobs, and "waiting" payments too.
----@alias Standing Verdict|"unsure"|"waiting"
+---@alias Mandate Verdict|"unsure"|"waiting"
 
 local WEIGHTS = { live = 0, unsure = 1, contested = 2, behind = 3, waiting = 4, replaced = 5, copy = 6 }
 
@@ -14,7 +14,7 @@ local WEIGHTS = { live = 0, unsure = 1, contested = 2, behind = 3, waiting = 4, 
 ---@field address string
 ---@field index integer The last entry that it has applied.
 ---@field is_copy? boolean
----@field is_restored? boolean See StandingFacts.
+---@field is_restored? boolean See MandateFacts.
 ---@field is_established? boolean Likewise.
 ---@field is_closed? boolean It has found changes in an archive or the store that it lacks.
 ---@field is_accepted? boolean A live member of its cluster is connected to it.
@@ -28,11 +28,11 @@ local WEIGHTS = { live = 0, unsure = 1, contested = 2, behind = 3, waiting = 4, 
 ---@field is_past? boolean The sign is from an earlier start of this node's own data.
 ---@field is_ahead? boolean
 ---@field is_disowned? boolean It has acted as live beside this node, and is a copy now.
----@field mine StandingFacts
----@field theirs StandingFacts
+---@field mine MandateFacts
+---@field theirs MandateFacts
 
 ---@class Judgement
----@field standing Standing
+---@field mandate Mandate
 ---@field cause? Rival
 ---@field rivals Rival[]
 ---@field overrules? boolean Changes that only the store has are those of a rival that has lost.
@@ -56,7 +56,7 @@ end
 
 --- Adds what the starts of two clones of one node tell.
 ---@param rival Rival
----@param record StandingRecord
+---@param record MandateRecord
 ---@param me JudgedNode
 local function compare_starts(rival, record, me)
     local sign, ours = rival.sign, record.starts
@@ -126,8 +126,8 @@ local function verdict_if(rival, me, runs)
 end
 
 ---@param rival Rival
----@return Standing
-local function standing_beside(rival, me)
+---@return Mandate
+local function mandate_beside(rival, me)
     if rival.runs ~= nil or me.is_accepted then return verdict_if(rival, me, rival.runs) end
     local if_running, if_stopped = verdict_if(rival, me, true), verdict_if(rival, me, false)
     if if_running == if_stopped or if_stopped == "behind" and if_running == "replaced" then return if_stopped end
@@ -146,7 +146,7 @@ local function overrules(rivals, record, is_closed)
     return has_loser
 end
 
----@param record StandingRecord
+---@param record MandateRecord
 ---@param me JudgedNode
 ---@param seen SeenSign[] The signs with this cluster's origin, apart from that of the node's present start.
 ---@return Judgement
@@ -156,22 +156,22 @@ return function(record, me, seen)
     for _, other in ipairs(seen) do rivals[#rivals + 1] = rival_of(other, record, me, declared) end
     local is_closed = me.is_closed or record.verdict == "replaced"
     ---@type Judgement
-    local result = { standing = "live", rivals = rivals, overrules = overrules(rivals, record, is_closed) }
+    local result = { mandate = "live", rivals = rivals, overrules = overrules(rivals, record, is_closed) }
     if me.is_copy then
-        result.standing = "copy"
+        result.mandate = "copy"
     elseif not result.overrules and (record.verdict == "replaced" or record.verdict == "contested") then
-        result.standing = record.verdict --[[@as Verdict]]
+        result.mandate = record.verdict --[[@as Verdict]]
     end
     for _, rival in ipairs(rivals) do
         rival.mine.is_closed = is_closed and not result.overrules
-        local standing = standing_beside(rival, me)
-        local more = WEIGHTS[standing] - WEIGHTS[result.standing]
-        if more > 0 or more == 0 and standing ~= "live" and (not result.cause or rival.runs ~= false) then
-            result.standing, result.cause = standing, rival
+        local mandate = mandate_beside(rival, me)
+        local more = WEIGHTS[mandate] - WEIGHTS[result.mandate]
+        if more > 0 or more == 0 and mandate ~= "live" and (not result.cause or rival.runs ~= false) then
+            result.mandate, result.cause = mandate, rival
         end
     end
-    if result.standing ~= "waiting" and result.standing ~= "unsure" and not me.is_copy then
-        record.verdict = result.standing --[[@as Verdict]]
+    if result.mandate ~= "waiting" and result.mandate ~= "unsure" and not me.is_copy then
+        record.verdict = result.mandate --[[@as Verdict]]
         record.rival = result.cause and result.cause.sign.start
     end
     return result

@@ -1,8 +1,8 @@
---- The facts about a node's past that it keeps in its file `standing`, and that are cloned and put back with its data.
+--- The facts about a node's past that it keeps in a file, and that are cloned and put back with its data.
 --- They are not in the log, because a cloned member could pass them on to the real members.
 local M = {}
 
-M.FILE = "standing"
+M.FILE = "standing" -- Existing data directories have this name.
 M.STARTS_MAX = 32
 
 ---@class NodeStart
@@ -10,14 +10,14 @@ M.STARTS_MAX = 32
 ---@field index integer Where the log ended.
 ---@field moved? boolean The node had another machine or address before.
 
----@class StandingRecord
+---@class MandateRecord
 ---@field starts NodeStart[] The last ones, oldest first. Two clones have those in common that precede the cloning.
 ---@field changed integer The last entry with a client's change that the node has seen, or 0.
 ---@field declared integer When a person last declared it live, or 0.
 ---@field passed table<string, integer> The time of each stopped rival's sign that has been dealt with, by its start.
 ---@field verdict? Verdict The last one. A declaration deletes it.
 ---@field rival? string The start because of which the node is not live.
----@field is_new? boolean See StandingFacts.
+---@field is_new? boolean See MandateFacts.
 ---@field was_live? boolean It has been live on this machine, at this address.
 ---@field is_presumed? boolean It has come here without a declaration.
 ---@field signed? string The last start here that has written a sign of life.
@@ -46,7 +46,7 @@ end
 
 --- Makes a record from the decoded file. What is damaged or absent counts as unchanged.
 ---@param saved any
----@return StandingRecord
+---@return MandateRecord
 function M.from(saved)
     local record = { starts = {}, changed = 0, declared = 0, passed = {} }
     if type(saved) ~= "table" then return record end
@@ -58,7 +58,7 @@ function M.from(saved)
 end
 
 --- Adds a start.
----@param record StandingRecord
+---@param record MandateRecord
 ---@param id string
 ---@param index integer Where the log ends.
 ---@param is_other_machine boolean
@@ -75,7 +75,7 @@ function M.begin(record, id, index, is_other_machine)
 end
 
 --- Records that a person has declared the node live.
----@param record StandingRecord
+---@param record MandateRecord
 ---@param at_ms integer
 function M.declare(record, at_ms)
     record.declared = math.max(at_ms, record.declared + 1)
@@ -83,7 +83,7 @@ function M.declare(record, at_ms)
 end
 
 --- Records that the node is live, and has all that the store has.
----@param record StandingRecord
+---@param record MandateRecord
 function M.go_live(record) record.is_new, record.was_live = nil, true end
 
 return M
