@@ -12,8 +12,8 @@
  *     usher_stop(node);
  *
  * A program may run any number of nodes. The library needs no global initialization. All strings
- * are UTF-8. docs/program/scripts.md describes the JSON of hooks, and docs/reference/responses.md
- * the JSON of responses.
+ * are UTF-8. The entry `on` in docs/reference/script-api.md lists the hooks and their JSON, and
+ * docs/reference/responses.md describes the JSON of responses.
  *
  * With USHER_THREAD (the default), the node runs on its own thread and calls all callbacks there.
  * Keep callbacks short, and pass long work to another thread. usher_call() and usher_stop() may be
@@ -59,8 +59,8 @@ const char *usher_version(void);
  * failure, returns NULL and writes the reason to `error`. */
 struct usher_node *usher_new(const struct usher_options *options, char *error, size_t error_size);
 
-/* The callback for a hook: commit, leader, member, start, stop, snapshot, restore or policy. `json`
- * is the payload: `size` bytes and a NUL, valid only during the call.
+/* The callback for any hook of scripts, such as `commit` or `leader`. `json` is the payload: `size`
+ * bytes and a NUL, valid only during the call.
  *
  * The hook `commit` is called once for each commit. It is not called for commits that were made
  * before this node started. A program that must not miss a change should therefore store the last

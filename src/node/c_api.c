@@ -27,12 +27,9 @@
 
 #define READY_PAUSE_MS 5
 
-static const char *const hooks[] = { "commit",   "leader",  "member", "start", "stop",
-                                     "snapshot", "restore", "policy", NULL };
-
 struct hook_listener {
     struct hook_listener *next;
-    const char *hook; /* Points into hooks[]. */
+    const char *hook; /* From script_hook_named(). */
     usher_hook callback;
     void *arg;
 };
@@ -111,11 +108,8 @@ static void tap_event(void *arg, const char *hook, struct span json)
 
 int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *arg)
 {
-    const char *const *name = hooks;
-    while (*name != NULL && strcmp(*name, hook) != 0) {
-        name++;
-    }
-    if (u == NULL || *name == NULL || u->lifecycle != NODE_NEW) {
+    const char *name = script_hook_named(hook);
+    if (u == NULL || name == NULL || u->lifecycle != NODE_NEW) {
         return -1;
     }
     /* Append the listener, so that listeners are called in the order of their registration. */
@@ -123,7 +117,7 @@ int usher_on(struct usher_node *u, const char *hook, usher_hook callback, void *
     while (*tail != NULL) {
         tail = &(*tail)->next;
     }
-    *l = (struct hook_listener){ .hook = *name, .callback = callback, .arg = arg };
+    *l = (struct hook_listener){ .hook = name, .callback = callback, .arg = arg };
     *tail = l;
     return 0;
 }

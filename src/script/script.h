@@ -101,6 +101,8 @@ uint64_t scripts_commit_flags(const struct scripts *s);
 
 /* ---- Hooks (docs/program/node-scripts.md) ---------------------------------------------------- */
 
+/* Returns a static copy of `name` if it is a hook of scripts and of the C API, or else NULL. */
+const char *script_hook_named(const char *name);
 /* Callbacks through which a program that embeds the node receives hook events synchronously.
  * Commits that were delivered before a restart are not delivered again. Install them with
  * scripts_tap() before scripts_begin(). `arg` must outlive the scripts. */

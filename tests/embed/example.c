@@ -101,8 +101,8 @@ static void run_in_caller_loop(struct usher_node *node)
 
 int main(int argc, char **argv)
 {
-    static const char *const hooks[] = { "commit", "leader",   "member",  "start",
-                                         "stop",   "snapshot", "restore", "policy" };
+    static const char *const hooks[] = { "commit",   "leader",  "member", "start",       "stop",
+                                         "snapshot", "restore", "policy", "reachability" };
     char why[USHER_ERROR_BYTES];
     int caller = argc > 2 && strcmp(argv[argc - 1], "--caller") == 0;
     argc -= caller;
@@ -117,7 +117,10 @@ int main(int argc, char **argv)
                                      .mode = caller ? USHER_CALLER : USHER_THREAD };
     struct usher_node *node = usher_new(&options, why, sizeof why);
     for (size_t i = 0; node != NULL && i < sizeof hooks / sizeof hooks[0]; i++) {
-        usher_on(node, hooks[i], on_hook, NULL);
+        if (usher_on(node, hooks[i], on_hook, NULL) != 0) {
+            fprintf(stderr, "there is no hook %s\n", hooks[i]);
+            return 1;
+        }
     }
     if (node == NULL || usher_start(node, why, sizeof why) != 0) {
         fprintf(stderr, "%s\n", why);

@@ -337,7 +337,7 @@ function M.sleep(duration) host.sleep(milliseconds(duration, "sleep", 2)) end
 -- point at the wrong line of the user's script.
 
 --- Registers `f` as a handler for a hook. Without `f`, it lists the hook's handlers.
----@param name "commit"|"leader"|"member"|"start"|"stop"|"snapshot"|"restore"|"policy"|"reachability"
+---@param name string
 ---@param f? fun(event: table)
 ---@param options? HandlerOptions
 function M.on(name, f, options) return (host.on(name, f, options)) end

@@ -36,8 +36,10 @@
 
 enum { SECONDS_PER_DAY = 86400, MS_PER_DAY = SECONDS_PER_DAY * 1000 };
 
-static const char *const hook_names[] = { "commit", "leader",  "member",   "start",        "stop",
-                                          "policy", "restore", "snapshot", "reachability", NULL };
+/* The hooks of scripts and of the C API. The annotation of `on` in
+ * lua/node/scripts/script_types.lua describes them. */
+static const char *const script_hooks[] = { "commit", "leader",  "member",   "start",        "stop",
+                                            "policy", "restore", "snapshot", "reachability", NULL };
 
 /* ---- Event queues ------------------------------------------------------------------------ */
 
@@ -348,14 +350,23 @@ static const struct task_events handler_events = { handler_log_output, handler_d
 
 /* ---- Registration --------------------------------------------------------------------------- */
 
-static bool known_hook(const char *name)
+const char *script_hook_named(const char *name)
 {
-    for (const char *const *n = hook_names; *n != NULL; n++) {
-        if (strcmp(*n, name) == 0) {
-            return true;
-        }
+    const char *const *hook = script_hooks;
+    while (*hook != NULL && strcmp(*hook, name) != 0) {
+        hook++;
     }
-    return false;
+    return *hook;
+}
+
+static int raise_unknown_hook(lua_State *L, const char *name)
+{
+    lua_pushfstring(L, "there is no hook '%s'; the hooks are %s", name, script_hooks[0]);
+    for (const char *const *hook = script_hooks + 1; *hook != NULL; hook++) {
+        lua_pushfstring(L, ", %s", *hook);
+        lua_concat(L, 2);
+    }
+    return luaL_error(L, "%s", lua_tostring(L, -1));
 }
 
 /* Returns whether the optional table at `index` has where = "leader". Raises an error unless
@@ -439,11 +450,8 @@ static void read_label(lua_State *L, struct handler *h)
 int host_on(lua_State *L)
 {
     const char *name = luaL_checkstring(L, 1);
-    if (!known_hook(name)) {
-        return luaL_error(L,
-                          "there is no hook '%s'; the hooks are commit, leader, member, start, "
-                          "stop, policy, restore, snapshot, reachability",
-                          name);
+    if (script_hook_named(name) == NULL) {
+        return raise_unknown_hook(L, name);
     }
     if (lua_isnoneornil(L, 2)) {
         lua_newtable(L);
