@@ -1,4 +1,4 @@
--- Writes the generated pages of the manual. Run it as `./dev docs`, from the project's directory.
+-- Writes the generated pages of the manual, and one C header. Run it as `./dev docs`, from the project's directory.
 --
 --   lua5.4 .ci/docs.lua [--check] [GENERATOR...]
 --

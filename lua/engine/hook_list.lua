@@ -1,10 +1,10 @@
 --- The hooks that policies and plugins can define, each with its scope. The class Hooks in usher/types/definitions.lua
---- describes them for users.
+--- describes them for users. After a change, `./dev docs` writes their constants for C (src/policy/vm/hook_list.h).
 local M = {}
 
 --- Says who may define a hook, and who runs it:
 ---
---- - "ruleset": a ruleset, a policy or a plugin. C runs it (HOOK_MAP in src/policy/vm/ruleset.h).
+--- - "ruleset": a ruleset, a policy or a plugin. C runs it for an order.
 --- - "policy": a policy or a plugin, because it is not tied to an event. C runs it too.
 --- - "plugin": only a plugin. engine/active_plugins.lua runs it.
 ---@alias HookScope "ruleset"|"policy"|"plugin"

@@ -188,8 +188,7 @@ static void combine_flags(struct policy *p)
         for (int v = 0; v < VERBS; v++) {
             set->has_rules[v] = set->own_rules.verbs[v] || plugins->rules.verbs[v];
         }
-        /* The hooks that concern an order are those before HOOK_TICK in enum hook. */
-        for (int h = 0; h < HOOK_TICK; h++) {
+        for (int h = 0; h < RULESET_HOOKS; h++) {
             if (set->hooks[h] != LUA_NOREF || plugins->hooks_count[h] > 0) {
                 p->active.hooks |= 1U << h;
             }

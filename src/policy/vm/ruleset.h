@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/error.h"
 #include "base/limits.h"
+#include "policy/vm/hook_list.h"
 #include "store/store.h"
 
 /* The kinds of request that rules can evaluate. */
@@ -23,31 +24,6 @@ enum verb {
     VERBS
 };
 extern const char *const rule_verbs[VERBS];
-
-/* The hooks that C runs, with their names in lua/engine/hook_list.lua. HOOK_TICK and the later ones
- * belong to no ruleset. */
-#define HOOK_MAP(X)                                                                                \
-    X(HOOK_TAKE, "take")                                                                           \
-    X(HOOK_CONFIRM, "confirm")                                                                     \
-    X(HOOK_RESEAT, "reseat")                                                                       \
-    X(HOOK_RELEASE, "release")                                                                     \
-    X(HOOK_CANCEL, "cancel")                                                                       \
-    X(HOOK_EXPIRE, "expire")                                                                       \
-    X(HOOK_SPLIT, "split")                                                                         \
-    X(HOOK_GIVE, "give")                                                                           \
-    X(HOOK_PAY, "pay")                                                                             \
-    X(HOOK_REFUND, "refund")                                                                       \
-    X(HOOK_BOOKED, "booked") /* after HOOK_TAKE or HOOK_CONFIRM, and after the payment */          \
-    X(HOOK_TICK, "tick")     /* once a minute */                                                   \
-    X(HOOK_FORGET, "forget")                                                                       \
-    X(HOOK_BILL, "bill") /* at the end of a transaction, for orders of any ruleset */
-
-enum hook {
-#define X(constant, name) constant,
-    HOOK_MAP(X)
-#undef X
-        HOOKS
-};
 extern const char *const hook_names[HOOKS];
 
 /* The ruleset of the events that belong to a production (a show with several dates). A feature adds

@@ -69,11 +69,7 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
     return set;
 }
 
-const char *const hook_names[HOOKS] = {
-#define X(constant, name) name,
-    HOOK_MAP(X)
-#undef X
-};
+const char *const hook_names[HOOKS] = { HOOK_NAMES };
 
 bool ruleset_exists(const struct loaded_policy *policy, struct span name)
 {
