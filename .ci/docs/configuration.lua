@@ -1,5 +1,6 @@
 -- Generates the configuration reference from the declarations in lua/node/config/keys.lua and in the features.
 package.path = "lua/?.lua;lua/shop/?.lua;" .. package.path
+local types = require "node.config.types"
 
 local INTRODUCTION = [[
 <!-- Generated from lua/node/config/keys.lua and each feature's config.lua by ./dev docs. Do not edit. -->
@@ -11,20 +12,13 @@ itself. A node reads its profile when it starts, so a change needs a restart unl
 
 ]]
 
-local function default_of(key)
-    if key.required then return "Required." end
-    return ("Default: %s."):format(key.default_text or key.default and ("`%q`"):format(key.default) or "not set")
-end
-
 -- Appends the entries of `keys` and of the keys nested in them. `prefix` is the path of their table.
 local function add_entries(out, keys, prefix)
     for _, key in ipairs(keys) do
         local path, value_type = prefix .. key[1], key[2]
         assert(key.help and key.help ~= "", path .. " has no description")
-        local facts = { ("Type: %s."):format(value_type.name), default_of(key) }
-        if key.shared then facts[#facts + 1] = "Must be the same on all nodes." end
-        if key.reloaded then facts[#facts + 1] = "`reload` applies a change." end
-        out[#out + 1] = ("%s `%s`\n\n%s\n\n%s"):format(prefix == "" and "##" or "###", path, table.concat(facts, " "),
+        local facts = types.facts(key, prefix ~= "", "`%q`")
+        out[#out + 1] = ("%s `%s`\n\n%s\n\n%s"):format(prefix == "" and "##" or "###", path, facts,
             key.help .. (key.reload and " " .. key.reload or ""))
         if value_type.keys then add_entries(out, value_type.keys, path .. ".") end
         if value_type.item and value_type.item.keys then

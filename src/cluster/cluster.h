@@ -23,6 +23,7 @@
 #include "base/buf.h"
 #include "base/env.h"
 #include "base/error.h"
+#include "cluster/settings.h"
 #include "raftio/transport/transport.h"
 #include "store/store.h"
 
@@ -148,7 +149,7 @@ struct cluster_options {
     /* The configured addresses of the cluster's nodes, terminated by NULL. */
     const char *const *nodes;
     struct span secret, second_secret; /* See struct transport_options. */
-    unsigned election_timeout_ms; /* 0 selects 500 ms. The heartbeat interval is a tenth of this. */
+    struct cluster_settings settings;
     /* If true (--found), create the cluster as soon as a majority of `nodes` is present. */
     bool found;
     bool shares_folder; /* Other clusters may have their data beside `dir`, as demos do. */
@@ -159,15 +160,6 @@ struct cluster_options {
     /* The highest feature level (version of the replicated data formats) that this node supports. 0
      * selects the highest level that the binary knows. See core/feature.h. */
     uint32_t feature_level;
-    /* A snapshot is taken after this many log bytes. 0 selects 64 MiB or the size of the last
-     * snapshot, whichever is larger. */
-    uint64_t snapshot_bytes;
-    /* How long a past request stays available for replay. If 0, only the requests after the newest
-     * snapshot can be replayed. */
-    uint64_t replay_window_ms;
-    /* Size limit of the log that is kept for replays. 0 selects the default (see
-     * cluster_replay_bytes()). */
-    uint64_t replay_bytes;
     /* archive_dir is the directory to which the log is archived, or NULL. archive_keep_ms is how
      * far back in time the archive must allow a restore. */
     const char *archive_dir;

@@ -15,6 +15,7 @@
 
 #include "base/buf.h"
 #include "base/error.h"
+#include "cluster/settings.h"
 
 struct config_user {
     char *name;
@@ -170,13 +171,7 @@ struct config {
     struct config_outgoing outgoing;
     struct config_plugin *plugins; /* Sorted by name. */
     size_t plugins_count;
-    uint64_t election_timeout_ms;
-    /* The log size that triggers a snapshot, or 0 to derive it from the size of the last
-     * snapshot. */
-    uint64_t snapshot_bytes;
-    /* How long the node keeps past requests so that they can be replayed, and the memory limit for
-     * keeping them. A `replay_bytes` of 0 selects the default limit. */
-    uint64_t replay_window_ms, replay_bytes;
+    struct cluster_settings cluster;
     uint64_t keep_ended_ms; /* How long ended orders are kept, or 0 for the default. */
     /* How long orders keep their contact details after the event, or 0 for no limit. */
     uint64_t keep_contacts_ms;

@@ -1,5 +1,6 @@
 /* Copies a validated profile from Lua into struct config, and frees it again. Each key has one row
- * below. Types, defaults and help texts are declared in lua/node/config/keys.lua. */
+ * below. Types, defaults and help texts are declared in lua/node/config/keys.lua.
+ * .ci/check-declarations.lua names a key, a row or a member that is missing. */
 #include "script/config_fields.h"
 
 #include <stddef.h>
@@ -13,6 +14,7 @@ enum field_kind {
     FIELD_STRINGS, /* char **, NULL-terminated, empty if the key is absent. */
     FIELD_U64,     /* uint64_t, 0 if the key is absent. */
     FIELD_DOUBLE,  /* double, 0 if the key is absent. */
+    FIELD_BOOL,    /* bool, false if the key is absent. */
     FIELD_CHOICE,  /* An enum: the position of the value in `names`. */
     FIELD_PRESENT, /* bool: whether the key is set. */
     /* A setting with three states, stored as an enum: 0 if the key is absent, 2 if its value is
@@ -34,8 +36,21 @@ struct config_field {
     enum field_kind kind;
 };
 
+/* A row compiles only if its member has the type of its kind. */
+#define TYPE_STRING  char *
+#define TYPE_STRINGS char **
+#define TYPE_U64     uint64_t
+#define TYPE_DOUBLE  double
+#define TYPE_BOOL    bool
+#define TYPE_PRESENT bool
+#define TYPE_CHOICE  default
+#define TYPE_SWITCH  default
+#define TYPE_RECORDS default
+
 #define FIELD(type, key, field_kind, member)                                                       \
-    .path = (key), .kind = FIELD_##field_kind, .offset = offsetof(struct type, member)
+    .path = (key), .kind = FIELD_##field_kind,                                                     \
+    .offset = _Generic(((struct type *)0)->member, TYPE_##field_kind                               \
+                       : offsetof(struct type, member))
 #define RECORDS(key, member, type, rows)                                                           \
     FIELD(config, key, RECORDS, member), .count_offset = offsetof(struct config, member##_count),  \
                                          .fields = (rows), .record_bytes = sizeof(struct type)
@@ -110,10 +125,10 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "warnings", STRINGS, warnings) },
     { FIELD(config, "missing_inputs", STRINGS, missing_inputs) },
     { FIELD(config, "scripts", STRINGS, scripts) },
-    { FIELD(config, "election_timeout_ms", U64, election_timeout_ms) },
-    { FIELD(config, "snapshot_bytes", U64, snapshot_bytes) },
-    { FIELD(config, "replay_window", U64, replay_window_ms) },
-    { FIELD(config, "replay_bytes", U64, replay_bytes) },
+    { FIELD(config, "election_timeout_ms", U64, cluster.election_timeout_ms) },
+    { FIELD(config, "snapshot_bytes", U64, cluster.snapshot_bytes) },
+    { FIELD(config, "replay_window", U64, cluster.replay_window_ms) },
+    { FIELD(config, "replay_bytes", U64, cluster.replay_bytes) },
     { FIELD(config, "archive.dir", STRING, archive.dir) },
     { FIELD(config, "archive.keep", U64, archive.keep_ms) },
     { FIELD(config, "offsite.url", STRING, offsite.url) },
@@ -124,7 +139,7 @@ static const struct config_field profile_fields[] = {
     { FIELD(config, "master_key", STRING, master_key) },
     { FIELD(config, "master_key_file", STRING, master_key_file) },
     { FIELD(config, "master_keys", STRINGS, master_keys) },
-    { FIELD(config, "hides_master_key", PRESENT, hides_master_key) },
+    { FIELD(config, "hides_master_key", BOOL, hides_master_key) },
     { FIELD(config, "backup_key", STRINGS, backup_keys) },
     { FIELD(config, "keep_ended", U64, keep_ended_ms) },
     { FIELD(config, "keep_contacts", U64, keep_contacts_ms) },
@@ -266,6 +281,7 @@ static void copy_record(lua_State *L, const struct config_field *fields, char *r
         case FIELD_STRING: *(char **)member = copy_string(L); break;
         case FIELD_U64: *(uint64_t *)member = (uint64_t)lua_tointeger(L, -1); break;
         case FIELD_DOUBLE: *(double *)member = lua_tonumber(L, -1); break;
+        case FIELD_BOOL: *(bool *)member = lua_toboolean(L, -1); break;
         case FIELD_CHOICE: *(int *)member = choice_index(field->names, lua_tostring(L, -1)); break;
         case FIELD_PRESENT: *(bool *)member = !lua_isnil(L, -1); break;
         /* Store 0 for nil, 1 for true and 2 for false. */

@@ -182,8 +182,8 @@ static int start_cluster(struct sim_node *n, struct error *e)
                                   .nodes = n->list,
                                   .secret = span_of("the simulator's secret"),
                                   .version = 1,
-                                  .election_timeout_ms = n->w->election_ms,
-                                  .snapshot_bytes = n->w->snapshot_bytes,
+                                  .settings.election_timeout_ms = n->w->election_ms,
+                                  .settings.snapshot_bytes = n->w->snapshot_bytes,
                                   .segment_bytes = n->w->segment_bytes,
                                   .reserve_bytes = 64u << 10,
                                   .arg = n->service };

@@ -1,6 +1,7 @@
 --- The help for configuration keys, from their declarations.
 local profile_keys = require "node.config.keys"
 local text = require "console.help.text"
+local types = require "node.config.types"
 
 local function children_of(value_type) return value_type.keys or value_type.item and value_type.item.keys end
 
@@ -36,19 +37,14 @@ local function listing(keys)
     return text.columns(rows, true)
 end
 
-local function facts_of(key)
-    local default = key.default_text or key.default and ("%q"):format(key.default) or "not set"
-    return ("Type: %s. %s%s%s"):format(key[2].name, key.required and "Required." or "Default: " .. default .. ".",
-        key.shared and " Must be the same on all nodes." or "", key.reloaded and " `reload` applies a change." or "")
-end
-
 local function add_keys(topics, keys, prefix, parents)
     for _, key in ipairs(keys) do
         local path, children, chain = prefix .. key[1], children_of(key[2]), { table.unpack(parents) }
         chain[#chain + 1] = key
         local about = key.help .. (key.reload and " " .. key.reload or "")
         topics[#topics + 1] = { name = "profile." .. path, alias = path, about = about, page = function()
-            return text.page({ "profile." .. path, text.wrapped(about), text.wrapped(facts_of(key)),
+            local facts = types.facts(key, prefix ~= "", "%q")
+            return text.page({ "profile." .. path, text.wrapped(about), text.wrapped(facts),
                 children and listing(children) or false }, example_of(chain), "in a profile")
         end }
         if children then add_keys(topics, children, path .. ".", chain) end

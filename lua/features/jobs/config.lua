@@ -48,5 +48,5 @@ return {
     order = 70,
     { "webhooks", types.map(webhook, function(name) return name:find "^[%w_-]+$" and #name <= 32 end,
         "a webhook needs a name of up to 32 letters, digits, `_` and `-`: write shop = { ... }"),
-        shared = true, show = types.unless_empty, help = "The servers that are notified about orders and events." },
+        show = types.unless_empty, help = "The servers that are notified about orders and events." },
 }

@@ -32,5 +32,5 @@ return {
     order = 80,
     { "plugins", types.map(plugin, function(name) return name:find "^[%w_.-]+$" end,
         "an entry needs the name of a plugin: write crm = { ... }"),
-        shared = true, show = types.unless_empty, help = "The secrets and the outgoing URLs of each plugin." },
+        show = types.unless_empty, help = "The secrets and the outgoing URLs of each plugin." },
 }

@@ -1,10 +1,6 @@
 --- Every key of a configuration profile: those of the node itself, and those in each feature's config.lua. Validation,
 --- defaults, `config show` and the configuration reference are derived from this list. A key that C code reads also
 --- needs a row in src/script/config_fields.c. That is why the shop's keys in `web` are here.
----
---- Keys marked `shared` must have the same value on all nodes. To check this, nodes compare a hash of the text that
---- `config show` prints for these keys. The hash must match that of earlier releases, so do not reorder the shared keys
---- or change how they are printed.
 local feature_files = require "base.feature_files"
 local types = require "node.config.types"
 
@@ -301,20 +297,20 @@ local CLUSTER = {
 
 local POLICY_AND_LOG = {
     order = 30,
-    { "policy", types.string, shared = true, default_text = "the default policy", example = '"lua/policy/cinema"',
+    { "policy", types.string, default_text = "the default policy", example = '"lua/policy/cinema"',
         help = "The first policy of a new cluster: a Lua file, or a folder with `policy.lua`.",
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
-    { "lua", types.string, shared = true, example = '"/etc/usher/lua"',
+    { "lua", types.string, example = '"/etc/usher/lua"',
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
             .. "and transaction commands. A file that is an unchanged copy from an earlier release is ignored. Setting "
             .. "this key disables the C fast paths of `book` and `hold`." },
-    { "scripts", types.list(types.string), shared = true, example = '{ "lua/hooks/mirror.lua" }',
+    { "scripts", types.list(types.string), example = '{ "lua/hooks/mirror.lua" }',
         help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },
-    { "election_timeout_ms", types.integer(50, 60000), shared = true, default = 500, show_default = true,
+    { "election_timeout_ms", types.integer(50, 60000), default = 500, show_default = true,
         help = "How long a follower waits for the leader before it starts an election. The heartbeat interval is a "
             .. "tenth of this timeout." },
-    { "snapshot_bytes", types.integer(1 << 16, 1 << 40), shared = true,
+    { "snapshot_bytes", types.integer(1 << 16, 1 << 40),
         default_text = "64 MiB or the size of the last snapshot, whichever is larger", example = '256 << 20',
         help = "A node writes a snapshot each time its log has grown by this many bytes." },
     { "replay_window", types.retention, shown_as = "replay_window_ms", default = 2 * 86400000, default_text = '`"2d"`',
@@ -336,24 +332,22 @@ local SECRETS_AND_LIMITS = {
         example = '{ env "SOME_VARIABLE" }',
         help = "Master keys that were [replaced](../operate/backup.md#replace-the-recovery-key). They open secrets and "
             .. "backups, but encrypt nothing. If `master_key` is read from `FILE`, `FILE.former` adds its lines." },
-    { "script_memory_bytes", types.integer(1 << 20, 1 << 30), shared = true, default = 128 << 20,
-        reloaded = true, default_text = "128 MiB", help = "The memory limit of one script." },
-    { "script_instructions", types.integer(1000000, 1 << 50), shared = true, default = 2000000000,
-        reloaded = true,
+    { "script_memory_bytes", types.integer(1 << 20, 1 << 30), default = 128 << 20, reloaded = true,
+        default_text = "128 MiB", help = "The memory limit of one script." },
+    { "script_instructions", types.integer(1000000, 1 << 50), default = 2000000000, reloaded = true,
         help = "The limit on Lua instructions for one script. The default allows about half a minute of computing." },
-    { "script_file_bytes", types.integer(4096, 1 << 40), shared = true, default = 64 << 20, default_text = "64 MiB",
+    { "script_file_bytes", types.integer(4096, 1 << 40), default = 64 << 20, default_text = "64 MiB",
         reloaded = true, help = "The file size at which the script function `append` rotates a file." },
-    { "secret", rotating, shared = true, reloaded = true, show = function(list) return #list > 0 end,
+    { "secret", rotating, reloaded = true, show = function(list) return #list > 0 end,
         example = 'env "SOME_VARIABLE"',
         help = "The shared secret with which nodes authenticate each other and encrypt their traffic. Unless both "
             .. "`secret` and `users` are set, a node accepts connections from its own machine only. During a "
             .. "[rotation](../operate/configure.md#rotate-the-cluster-secret), a node uses the first secret of the "
             .. "list and accepts both." },
     { "users", types.map(user, function() return true end, "a user needs a name: write name = { ... }"),
-        shared = true, reloaded = true, show = function(value) return value or {} end,
+        reloaded = true, show = function(value) return value or {} end,
         help = "The users who can log in. Without users, local clients have `admin` access." },
-    { "outgoing", types.list(outgoing), shared = true,
-        help = "The URLs that scripts may request with `http{}`.",
+    { "outgoing", types.list(outgoing), help = "The URLs that scripts may request with `http{}`.",
         show = function(list)
             local urls = {}
             for i, entry in ipairs(list or {}) do urls[i] = entry.url end

@@ -70,11 +70,16 @@ local function inherited_source(profiles, name)
     return merged(given, inherited_source(profiles, given.extends), given.merge)
 end
 
-local function type_of_key(table_type, name)
+local function key_named(table_type, name)
     for _, key in ipairs(table_type.keys or {}) do
-        if key[1] == name then return key[2] end
+        if key[1] == name then return key end
     end
-    return table_type.kind == "map" and table_type.item or nil
+end
+
+local function type_of_key(table_type, name)
+    if table_type.kind == "map" then return table_type.item end
+    local key = key_named(table_type, name)
+    return key and key[2]
 end
 
 --- Returns a copy of a profile or a part of it, without the keys that are `false` although that is no value for them.
@@ -310,14 +315,17 @@ function to_json(value_type, value, quote)
     return "[" .. table.concat(parts, ",") .. "]"
 end
 
--- Returns one string with all settings that must be equal on every node. Nodes compare a hash of this string. The
--- string includes the webhook secrets, because receivers would reject the messages of a new leader that signs with a
--- different secret.
+-- The keys in the hash by which every release compares profiles. Neither this list nor what `config show` prints for
+-- them may change. Since 0.4.0, nodes also compare every key that is not `per_node` (shared_settings.lua).
+local HASHED_KEYS = { "policy", "lua", "scripts", "election_timeout_ms", "snapshot_bytes", "script_memory_bytes",
+    "script_instructions", "script_file_bytes", "secret", "users", "outgoing", "webhooks", "plugins", "keep_contacts",
+    "keep_ended" }
+
+-- Returns the text for that hash. It includes the webhook secrets, because receivers would reject the messages of a new
+-- leader that signs with a different secret.
 local function shared_text(profile, quote)
     local shared = {}
-    for _, key in ipairs(profile_keys) do
-        if key.shared then shared[#shared + 1] = key end
-    end
+    for i, name in ipairs(HASHED_KEYS) do shared[i] = key_named(profile_type, name) end
     local parts = { json_members(shared, profile, quote) }
     for _, name in ipairs(sorted_keys(profile.webhooks or {})) do
         parts[#parts + 1] = table.concat(profile.webhooks[name].secret)

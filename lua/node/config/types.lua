@@ -21,7 +21,6 @@ local M = {}
 ---@field default_text? string Describes the default in the reference.
 ---@field required? string Makes the key mandatory. The text is an example value for the error message.
 ---@field example? string A value for `help`, in Lua's syntax, if neither `required` nor the default gives one.
----@field shared? boolean The key is in the hash that versions before 0.4.0 compare. Do not set it for a new key.
 ---@field per_node? boolean The value may differ between nodes. `doctor` compares all other keys.
 ---@field rotates? boolean The value is a list of secrets, which has the old and the new one during a rotation.
 ---@field reload? string How a change takes effect without a restart, if it can.
@@ -195,6 +194,20 @@ function M.check_keys(path, value, keys)
     local fields = {}
     for _, key in ipairs(keys) do fields[key[1]] = or_unset(key[2]) end
     return shapes.record(fields, { sorted = true }).check(path, value)
+end
+
+--- Returns the sentences that the reference and `help` have about a key, apart from its own `help` and `reload`.
+---@param key ConfigKey
+---@param is_nested boolean
+---@param default string How to write `key.default`, as a format such as "`%q`".
+---@return string
+function M.facts(key, is_nested, default)
+    local text = key.default_text or key.default and default:format(key.default) or "not set"
+    local facts = { ("Type: %s."):format(key[2].name), key.required and "Required." or ("Default: %s."):format(text) }
+    if not is_nested and not key.per_node then facts[#facts + 1] = "Must be the same on all nodes." end
+    if is_nested and key.per_node then facts[#facts + 1] = "May differ between nodes." end
+    if key.reloaded then facts[#facts + 1] = "`reload` applies a change." end
+    return table.concat(facts, " ")
 end
 
 --- Returns the configuration type for a table with fixed keys.

@@ -98,7 +98,8 @@ static int copy_options(struct cluster *c, const struct cluster_options *o)
     c->o.dir = state->dir;
     c->o.address = state->address;
     c->o.nodes = (const char *const *)state->nodes;
-    c->election_ms = o->election_timeout_ms != 0 ? o->election_timeout_ms : ELECTION_MS;
+    const unsigned timeout_ms = (unsigned)o->settings.election_timeout_ms;
+    c->election_ms = timeout_ms != 0 ? timeout_ms : ELECTION_MS;
     if (c->election_ms < ELECTION_MS_MIN) {
         c->election_ms = ELECTION_MS_MIN;
     }
@@ -221,7 +222,7 @@ static int recover_state(struct cluster *c, uint64_t *term, uint64_t *vote, stru
                                   .reserve_bytes = c->o.reserve_bytes,
                                   .covered_bytes = snapshot_trailing_bytes(c),
                                   /* Record headers do not count toward a replay's limit. */
-                                  .whole_log_bytes = c->o.replay_window_ms != 0
+                                  .whole_log_bytes = c->o.settings.replay_window_ms != 0
                                                          ? cluster_replay_bytes(c) / 4 * 5
                                                          : 0,
                                   .verifies_files = c->o.verifies_files,

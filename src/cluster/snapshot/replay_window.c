@@ -17,12 +17,12 @@
 
 uint64_t cluster_replay_bytes(const struct cluster *c)
 {
-    if (c->o.replay_bytes != 0) {
-        return c->o.replay_bytes;
+    if (c->o.settings.replay_bytes != 0) {
+        return c->o.settings.replay_bytes;
     }
     /* If the operator has set snapshot_bytes, use an eighth of that value. Log compaction keeps
      * that many bytes of old entries anyway. */
-    return c->o.snapshot_bytes != 0 ? c->o.snapshot_bytes / 8 : DEFAULT_BYTES;
+    return c->o.settings.snapshot_bytes != 0 ? c->o.settings.snapshot_bytes / 8 : DEFAULT_BYTES;
 }
 
 /* Returns true if the in-memory log continues from the snapshot `id` without a gap, so that a
@@ -60,7 +60,7 @@ static bool precedes_window(const struct cluster *c, uint64_t index)
         struct entry_head head;
         struct error ignored;
         if (e->type == RAFT_COMMAND && entry_open(&r, e->data, e->len, &head, &ignored) == 0) {
-            return head.time_ms + c->o.replay_window_ms < c->env->ops->wall_ms(c->env);
+            return head.time_ms + c->o.settings.replay_window_ms < c->env->ops->wall_ms(c->env);
         }
     }
     return true; /* The search found no entry with a timestamp in the in-memory log. */
@@ -83,7 +83,7 @@ static void choose_snapshots(struct cluster *c, struct snapshot_id *ids, size_t 
 {
     struct snapshot_state *state = c->snapshot_state;
     state->older_count = 0;
-    if (c->o.replay_window_ms != 0 && journal_has_space(c->journal) &&
+    if (c->o.settings.replay_window_ms != 0 && journal_has_space(c->journal) &&
         !precedes_window(c, newest)) {
         uint64_t lowest = lowest_index_that_fits(c, newest);
         qsort(ids, count, sizeof *ids, compare_indexes);
@@ -137,8 +137,8 @@ void replay_window_advance(struct cluster *c, uint64_t index)
 
 bool replay_window_wants_snapshot(const struct cluster *c)
 {
-    return c->o.replay_window_ms != 0 &&
-           now_ms(c) - c->snapshot_state->began_ms >= c->o.replay_window_ms;
+    return c->o.settings.replay_window_ms != 0 &&
+           now_ms(c) - c->snapshot_state->began_ms >= c->o.settings.replay_window_ms;
 }
 
 struct snapshot_id replay_window_find(const struct cluster *c, uint64_t index)

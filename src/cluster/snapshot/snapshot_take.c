@@ -62,8 +62,8 @@ struct snapshot_taking {
  * least TRIGGER_BYTES. */
 static uint64_t trigger_bytes(const struct cluster *c)
 {
-    if (c->o.snapshot_bytes != 0) {
-        return c->o.snapshot_bytes;
+    if (c->o.settings.snapshot_bytes != 0) {
+        return c->o.settings.snapshot_bytes;
     }
     return c->snapshot_state->size > TRIGGER_BYTES ? c->snapshot_state->size : TRIGGER_BYTES;
 }
@@ -102,7 +102,7 @@ static uint64_t last_index_to_drop(const struct cluster *c, uint64_t index)
     uint64_t bytes_to_keep = trigger_bytes(c) / 8, bytes = 0;
     uint64_t first_kept = index;
     /* The minimum applies only if the snapshot threshold is not configured. */
-    if (bytes_to_keep < TRAILING_BYTES_MIN && c->o.snapshot_bytes == 0) {
+    if (bytes_to_keep < TRAILING_BYTES_MIN && c->o.settings.snapshot_bytes == 0) {
         bytes_to_keep = TRAILING_BYTES_MIN;
     }
     while (first_kept > c->log.first) {
