@@ -95,6 +95,7 @@ lint_core_build() {
     [ "$status" = 1 ]
 }
 lint_layers() { lua5.4 .ci/check-layers.lua; }
+lint_declarations() { lua5.4 .ci/check-declarations.lua; }
 lint_messages() { lua5.4 .ci/check-messages.lua; }
 lint_words() { # gettext's own tool must accept the catalogues too.
     local file
@@ -136,6 +137,7 @@ lint_quick() {
     step border lint_border
     step core-build lint_core_build
     step layers lint_layers
+    step declarations lint_declarations
     step messages lint_messages
     step words lint_words
     step older-forms lint_older_forms
