@@ -268,7 +268,7 @@ function(code_for_shared_object out excluded)
   set(${out} ${code} PARENT_SCOPE)
 endfunction()
 
-# The C part of usher.test, as a Lua module for plain busted (lua/usher/test/core.lua). It has no
+# The C part of usher.test, as a Lua module for plain busted (lua/usher/house/core.lua). It has no
 # sanitizers, so that any lua5.4 can load it. It has the script host but no cluster, so the linker
 # must drop the code that specs cannot reach.
 file(CONFIGURE OUTPUT usher_house.map CONTENT "{ global: luaopen_usher_house; local: *; };\n")

@@ -15,7 +15,7 @@ local LOADERS = {
     ["node/scripts/runtime"] = "implements require for scripts and plugins",
     ["usher/rules"] = "collects usher/rules/*.lua",
     ["usher/test"] = "implements require for specs",
-    ["usher/test/season/parts"] = "finds every season.lua",
+    ["usher/house/season/parts"] = "finds every season.lua",
 }
 
 local BOUNDARY = { "^engine/capabilities$", "^engine/previous_release$", "^engine/releases/", "/feature_level$" }

@@ -152,6 +152,7 @@ return {
     ["usher/script_runtime"] = "node/scripts/runtime",
     ["usher/seat_map"] = "console/output/seat_map",
     ["usher/shared"] = "engine/order_helpers",
+    ["usher/test/"] = "usher/house/",
     ["usher/waiting"] = "features/waiting_list/queue",
     ["usher/width"] = "console/output/text_width",
     ["usher/zone"] = "base/time_zone",

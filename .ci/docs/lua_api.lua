@@ -161,22 +161,22 @@ end
 local function add_tests(page)
     page:heading(2, "Testing")
     page:add(TESTS_INTRODUCTION)
-    add_items(page, annotations.read "lua/usher/test/house.lua", function(name)
+    add_items(page, annotations.read "lua/usher/house/house.lua", function(name)
         return name == "M.new" and "test.house" or name:find "^House:" and "h" .. name:sub(2)
     end)
     for _, file in ipairs { "command_lines", "expectations", "inspection", "plugins", "jobs", "scripts",
         "client_scripts" } do
-        add_items(page, annotations.read("lua/usher/test/" .. file .. ".lua"), function(name)
+        add_items(page, annotations.read("lua/usher/house/" .. file .. ".lua"), function(name)
             return name:find "^House:" and "h" .. name:sub(2)
         end)
     end
     add_items(page, annotations.read "lua/usher/test/property.lua", function(name)
         return name == "M.run" and "test.property"
     end)
-    add_items(page, annotations.read "lua/usher/test/explorer.lua", function(name)
+    add_items(page, annotations.read "lua/usher/house/explorer.lua", function(name)
         return name == "M.assert_clean" and "test.explore"
     end)
-    add_items(page, annotations.read "lua/usher/test/season.lua", function(name)
+    add_items(page, annotations.read "lua/usher/house/season.lua", function(name)
         return name == "M.assert_clean" and "test.season"
     end)
 end

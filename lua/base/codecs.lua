@@ -53,4 +53,4 @@
 ---@field xml fun(document: string): fun(): string?, string, table<string, string>?
 
 ---@type Codecs
-return require("usher.test.core").codecs
+return require("usher.house.core").codecs

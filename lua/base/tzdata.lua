@@ -11,4 +11,4 @@
 ---@field parse fun(text: string, zone?: string): ParsedTime?
 ---@field rules fun(): string a line "NAME RULE" for each zone
 ---@field venue_zone string? the profile's `web.shop.time_zone`, in the policy VM
-return require("usher.test.core").tzdata
+return require("usher.house.core").tzdata

@@ -1,6 +1,6 @@
 --- Asks a real policy VM about the names that a policy or a plugin uses (checker/probe.lua).
 local codecs = require "base.codecs"
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local host = require "base.host"
 
 local vm

@@ -10,10 +10,10 @@
 --- `usher policy test DIR` runs a policy's *_spec.lua files. Plain `busted` can run them too, if it finds
 --- usher_house.so through package.cpath or in the folder of the `usher` binary whose path is in $USHER.
 local former_names = require "base.former_names" -- In a checkout, this also adds every part to package.path.
-local explorer = require "usher.test.explorer"
-local house = require "usher.test.house"
+local explorer = require "usher.house.explorer"
+local house = require "usher.house.house"
 local property = require "usher.test.property"
-local season = require "usher.test.season"
+local season = require "usher.house.season"
 
 -- Tells the Lua language server to accept any field of `assert`, because its types omit some, such as `not_equal`.
 ---@class (partial) luassert

@@ -2,9 +2,9 @@
 --- modules, and its node commands and plugins call them. No node runs.
 require "usher.test"
 local files = require "spec.support.files"
-local policies = require "usher.test.policies"
+local policies = require "usher.house.policies"
 local releases = require "spec.support.released"
-local Seasons = require "usher.test.season.seasons"
+local Seasons = require "usher.house.season.seasons"
 
 local SEEDS, release = 3, releases.previous
 

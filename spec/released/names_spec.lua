@@ -30,7 +30,8 @@ local function describe_names(release)
         local count, missing = 0, {}
         for _, file in ipairs(releases.find_lua(release, "%.lua$")) do
             local name = file.name:sub(1, -5)
-            local is_public = name:find "^usher/" and not name:find "^usher/test/" and not name:find "^usher/types/"
+            local folder = name:match "^usher/(%a+)/"
+            local is_public = name:find "^usher/" and folder ~= "house" and folder ~= "test" and folder ~= "types"
             if is_public or name:find "^features/.*/commands/" then
                 count, missing[#missing + 1] = count + 1, not present[former_names[name] or name] and name or nil
             end

@@ -1,5 +1,5 @@
 --- Reads seating plans in plain Lua and describes the result as text.
-_G.json = require("usher.test.core").json
+_G.json = require("usher.house.core").json
 local plan = require "features.charts.seating_plan"
 
 local M = {}

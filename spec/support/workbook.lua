@@ -1,5 +1,5 @@
 --- Builds small .xlsx and .ods files for the specs of the plan reader.
-local crc32 = require("usher.test.core").codecs.crc32
+local crc32 = require("usher.house.core").codecs.crc32
 
 local M = {}
 

@@ -9,7 +9,7 @@ local spec_target = require "console.debugger.spec_target"
 local terminal = require "console.debugger.terminal"
 local text = require "console.debugger.text"
 local window = require "console.debugger.window"
-local words = require "usher.test.words"
+local words = require "usher.house.words"
 
 local exit = os.exit -- Saved here, because the spec runner disables os.exit.
 

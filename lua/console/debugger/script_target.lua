@@ -2,7 +2,7 @@
 --- process, so the copy does not change. It writes no files either.
 local program = require "console.program"
 local script_file = require "console.scripts.file"
-local script_files = require "usher.test.script_files"
+local script_files = require "usher.house.script_files"
 local scripts = require "console.scratch.scripts"
 local text = require "console.debugger.text"
 

@@ -103,7 +103,7 @@ local function run_traced(session, stop, query, until_true)
             send(("[%s,%s,%s]"):format(trace:finish(), json.encode(outcome), json.encode(sources)))
         end
         if target.subject then
-            local script_side = require "usher.test.script_side"
+            local script_side = require "usher.house.script_side"
             script_side.sources, script_side.on_traced = not stop and sources or nil, function() report {} end
         end
         report(target.run())

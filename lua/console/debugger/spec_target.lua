@@ -176,7 +176,7 @@ end
 
 --- Returns the `number` of the first test that fails, or else of the first that runs a script.
 local function choose_test(options)
-    local script_side = require "usher.test.script_side"
+    local script_side = require "usher.house.script_side"
     return json.decode(native.in_child(function(send)
         local count, first, is_in_test = 0, nil, false
         function options.on_broken(failure) return is_in_test or send(json.encode { broken = failure }) end

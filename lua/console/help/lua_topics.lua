@@ -168,7 +168,7 @@ return function(topics)
             add_module(topics, library, add_library(topics, library, host.source(file)))
         elseif library == "rules" and part ~= "common" then
             add_library(topics, library, host.source(file))
-        elseif library == "test" and (host.source(file) or ""):find "\nfunction House:" then
+        elseif library == "house" and (host.source(file) or ""):find "\nfunction House:" then
             add_annotated(topics, host.source(file))
         end
     end

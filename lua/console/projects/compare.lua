@@ -1,5 +1,5 @@
 --- Runs the comparison of two policies for `policy diff`, `policy deploy` and `apply`: it reads what is needed from the
---- folder and the cluster, keeps the time, and shows the progress. The search itself is in usher/test/compare.lua.
+--- folder and the cluster, keeps the time, and shows the progress. The search itself is in usher/house/compare.lua.
 local declared = require "base.console_declarations"
 local gate = require "console.gate"
 local host = require "base.host"
@@ -63,7 +63,7 @@ end
 ---@param ask fun(...: string): any
 ---@return table[]
 function M.plugins(ask)
-    return host.require "usher.test.explorer.cluster_plugins"(function(name, file)
+    return host.require "usher.house.explorer.cluster_plugins"(function(name, file)
         return ask("usher:plugins", name, file and "--only", file)
     end)
 end
@@ -132,7 +132,7 @@ function M.report(request, out)
     local show, erase = progress_line()
     local _ <close> = setmetatable({}, { __close = erase })
     options.progress = show
-    local report = verdict.printable((host.require "usher.test.compare".run(options)))
+    local report = verdict.printable((host.require "usher.house.compare".run(options)))
     return native.is_terminal(out) and wrapped(report, (native.terminal_size(out))) or report
 end
 

@@ -2,12 +2,12 @@
 ---
 --- A VM knows a file only by a name such as "policy.lua", which other policies of the same specs share. Lines are
 --- therefore credited to the file's text.
-local core = require "usher.test.core"
-local lines = require "usher.test.explorer.lines"
+local core = require "usher.house.core"
+local lines = require "usher.house.explorer.lines"
 local native = require "console.native"
-local script_side = require "usher.test.script_side"
+local script_side = require "usher.house.script_side"
 local sorted_keys = require("base.collections").sorted_keys
-local unbundled = require "usher.test.unbundled"
+local unbundled = require "usher.house.unbundled"
 
 local M = {}
 

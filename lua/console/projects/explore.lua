@@ -1,4 +1,4 @@
---- Implements `policy explore` and `plugin explore`. The search itself is in usher/test/explorer.lua.
+--- Implements `policy explore` and `plugin explore`. The search itself is in usher/house/explorer.lua.
 local cluster = require "console.connection.cluster"
 local declared = require "base.console_declarations"
 local host = require "base.host"
@@ -22,7 +22,7 @@ M.OPTIONS = {
 local function ask(connection, ...) return host.json.decode(connection:call { ... }) end
 
 local function read_plugins(connection)
-    return host.require "usher.test.explorer.cluster_plugins"(function(name, file)
+    return host.require "usher.house.explorer.cluster_plugins"(function(name, file)
         return ask(connection, "usher:plugins", name, file and "--only", file)
     end)
 end
@@ -42,7 +42,7 @@ local function play_seasons(options, chosen)
             "name other shipped plugins in `season.needs` of explore.lua")
     end
     host.open_to_specs()
-    local ok, report, has_failed = pcall(host.require "usher.test.season".run,
+    local ok, report, has_failed = pcall(host.require "usher.house.season".run,
         { plugin = options.plugin, setup_file = options.setup_file, seasons = options.seasons, seed = options.seed },
         function(line) io.stdout:write(line, "\n"):flush() end)
     if not ok then program.fail_with_usage(("usher: %s\n"):format(tostring(report))) end
@@ -67,7 +67,7 @@ function M.run(o, kind, path)
     for i, search in ipairs(searches) do
         options.price_list = search.price_list
         if search.heading then io.stdout:write(i > 1 and "\n" or "", "== ", search.heading, "\n") end
-        local ok, report, findings = pcall(host.require "usher.test.explorer".run, options,
+        local ok, report, findings = pcall(host.require "usher.house.explorer".run, options,
             native.is_terminal(io.stderr) and program.note or nil)
         if not ok then program.fail_with_usage(("usher: %s\n"):format(tostring(report))) end
         io.stdout:write(report)

@@ -1,11 +1,11 @@
 --- Runs client scripts and node scripts on a scratch copy, in the script host of specs. As in a dry run, `http`, `mail`
 --- and `append` are only listed, and report success.
 local core = require "usher.house"
-local job_methods = require "usher.test.jobs"
+local job_methods = require "usher.house.jobs"
 local native = require "console.native"
 local program = require "console.program"
-local script_methods = require "usher.test.scripts"
-local script_side = require "usher.test.script_side"
+local script_methods = require "usher.house.scripts"
+local script_side = require "usher.house.script_side"
 
 local json = core.json
 

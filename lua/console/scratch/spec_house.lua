@@ -1,8 +1,8 @@
 --- Builds the house of a saved spec: the events, rows, other data and earlier orders that its commands need.
 local declared = require "base.console_declarations"
-local houses = require "usher.test.house"
+local houses = require "usher.house.house"
 local request_words = require "base.request_words"
-local split = require("usher.test.words").split
+local split = require("usher.house.words").split
 
 local M = {}
 

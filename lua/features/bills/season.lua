@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local ROUNDING = 2 -- In minor units, for each ticket or item that is still charged.
 
 --- Every number that a request has contained may be a rate.

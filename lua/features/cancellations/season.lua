@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function spans_events(order)
     return order.status == "booked" and order.seats[2] and order.seats[1].event ~= order.seats[#order.seats].event
 end

@@ -1,5 +1,5 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
-local json = require("usher.test.core").json
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
+local json = require("usher.house.core").json
 
 local function add_event(id, price, options, currency)
     return function(draw)

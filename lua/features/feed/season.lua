@@ -1,10 +1,10 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local Copy = require "features.feed.test_copy"
 local collections = require "base.collections"
-local requests = require "usher.test.season.requests"
-local script_side = require "usher.test.script_side"
+local requests = require "usher.house.season.requests"
+local script_side = require "usher.house.script_side"
 
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 
 local PAGE = 3 -- Most steps that change several orders then need several pages.
 --- Comparing everything after each write would double a season's time.

@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function order(draw)
     local status = ({ held_order = "held" })[draw.argument.means] or draw:pick { "booked", "booked", "held", "any" }
     local found = draw:order(function(one)

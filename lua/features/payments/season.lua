@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local comps = require "features.payments.season_comps"
 local holders = require "features.payments.holders"
 

@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local ADDRESSES = { "ann@example.org", "bob@example.org", "cy@example.org" } -- Those of features/orders/season.lua.
 
 local function stored_keys(season)

@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 ---@type SeasonPart
 return {
     setup = { function(draw) -- An event that soon sells out.

@@ -20,7 +20,7 @@
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
 ---   host.mail(message, user, password, sender, recipient, ...) -> true | nil, message, code, hint
 ---   host.mail_sender()               -> the profile's mail.from, or nil if it has no relay
----   host.spec                        is set only in a test, for usher/test/script_vm.lua
+---   host.spec                        is set only in a test, for usher/house/script_vm.lua
 local host = ...
 local cluster_support = require "node.scripts.cluster_support"
 local command_words = require "node.scripts.command_words"
@@ -716,6 +716,6 @@ function M.node_command(run, ctx, req, name)
     return encode_response(name, value)
 end
 
-if host.spec then require "usher.test.script_vm"(M, host) end
+if host.spec then require "usher.house.script_vm"(M, host) end
 
 return M

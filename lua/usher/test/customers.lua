@@ -2,7 +2,7 @@
 --- step that created it ("$17"). When a test fails, steps are removed to find a minimal example, and these references
 --- let the remaining steps be replayed.
 local actions = require "usher.test.actions"
-local words = require "usher.test.words"
+local words = require "usher.house.words"
 
 local M = {}
 

@@ -7,11 +7,11 @@
 --- run.
 local copy = require("base.collections").copy
 local customers = require "usher.test.customers"
-local house_of = require "usher.test.house"
-local property = require "usher.test.holds"
-local sequences = require "usher.test.sequences"
-local words = require "usher.test.words"
-local Random = require "usher.test.random"
+local house_of = require "usher.house.house"
+local property = require "usher.house.holds"
+local sequences = require "usher.house.sequences"
+local words = require "usher.house.words"
+local Random = require "usher.house.random"
 
 --- `run_with` holds the options --customers and --seed of `usher policy test`. They override the options of every
 --- property test. With --customers, each property test also prints a summary.

@@ -1,7 +1,7 @@
 -- Labels: slow
 --- Lists can be trusted and questioned: --sort, --filter and --day, redirections, and the columns of a narrow window.
 local cluster = require "spec.support.cluster"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local shared = require "spec.functional.console.scratch_setup"
 local terminal = require "spec.support.terminal"
 

@@ -29,7 +29,7 @@ describe("the replay window", function()
 
     it("replays 10,000 requests to their original decisions", function()
         c = plugin_cluster.new {}
-        local random, responses, sent = require("lua.usher.test.random").new(1), {}, {}
+        local random, responses, sent = require("lua.usher.house.random").new(1), {}, {}
         c:must(1, "policy", "deploy", policy(4, 500))
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":30},{"row":"B","seats":30},{"row":"C","seats":30}]')
         for event = 1, EVENTS do c:must(1, "add-event", tostring(event), "hall") end

@@ -1,7 +1,7 @@
 -- Labels: slow
 --- A script is checked before it runs: typical slips are errors, and correct idioms cause no message.
 local cluster = require "spec.support.cluster"
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
 

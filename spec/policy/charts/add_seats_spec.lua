@@ -138,7 +138,7 @@ end)
 
 describe("the explorer", function()
     it("tries add-seats", function()
-        local report, findings = require("usher.test.explorer").run { depth = 2, walks = 0, policy = [[return policy {
+        local report, findings = require("usher.house.explorer").run { depth = 2, walks = 0, policy = [[return policy {
             rules = { rule { name = "one", on = { "take", "reseat" },
                 check = function(_, ask) return ask.size == 1 or ask.command == "add-seats" end } } }]] }
         assert.equal("one", findings[1].name)

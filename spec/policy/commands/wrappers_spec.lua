@@ -1,7 +1,7 @@
 -- Labels: slow whole
 --- A policy or a plugin wraps a command.
 local files = require "spec.support.files"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local test = require "usher.test"
 
 local PHONE_FEE = require "spec.support.phone_fee"

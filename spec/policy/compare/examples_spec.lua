@@ -1,5 +1,5 @@
 --- Tests that a comparison reaches changes which need several things at once, and that its examples are fit to paste.
-local compare = require "usher.test.compare"
+local compare = require "usher.house.compare"
 local passes = require "spec.support.example_passes"
 
 --- Compares a policy that has `old` in place of CHANGE with one that has `new`.

@@ -1,6 +1,6 @@
 -- Labels: slow whole
 -- Tests that the help of every public Lua function has an example, and runs those of console/help/examples.lua.
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local test = require "usher.test"
 
 local names = {}

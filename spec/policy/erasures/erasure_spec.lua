@@ -66,7 +66,7 @@ describe("an erasure by address", function()
     end)
 
     it("does not read all orders of a large agency", function()
-        local work, costs = require("usher.test.core").work, {}
+        local work, costs = require("usher.house.core").work, {}
         for i = 1, 500 do
             book("agency", "B" .. i, { email = i .. "@example.org" })
             if i == 100 or i == 500 then

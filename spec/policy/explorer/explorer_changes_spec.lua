@@ -1,7 +1,7 @@
 -- Labels: slow
 --- The explorer's search for closed sales and changed metadata, its advice, and its list of commands.
-local core = require "usher.test.core"
-local explorer = require "usher.test.explorer"
+local core = require "usher.house.core"
+local explorer = require "usher.house.explorer"
 
 local function explore(fields)
     local report, findings, search = explorer.run { depth = 1, walks = 2, rows = { "A: ...." },
@@ -78,7 +78,7 @@ it("under prices that follow demand, a seat that is added evades no price that a
         end]], { depth = 1, rows = { "A: ..............", "B: ......" } })
     local moves = {}
     for line in ("book 1 ann 1:A1, book 1 bob 1:A2..A7, add-seats $1 1:A8"):gmatch "[^,]+" do
-        local words = require "usher.test.words".split(line)
+        local words = require "usher.house.words".split(line)
         moves[#moves + 1] = { kind = words[1], words = words }
     end
     assert.is_nil(search:replay(moves))

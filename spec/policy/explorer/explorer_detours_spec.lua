@@ -1,6 +1,6 @@
 -- Labels: slow whole
 --- The explorer compares a change with its detours, holds several orders at once, and lets staff prepare the sale.
-local explorer = require "usher.test.explorer"
+local explorer = require "usher.house.explorer"
 local test = require "usher.test"
 
 --- Returns the names of the findings and the report. Each finding must play in the house of the report.

@@ -1,6 +1,6 @@
 -- Labels: slow whole first
 --- The explorer compares the money that comes back, and copes with what a set-up and a command declare.
-local explorer = require "usher.test.explorer"
+local explorer = require "usher.house.explorer"
 local test = require "usher.test"
 
 local function explore(fields, options)

@@ -1,5 +1,5 @@
 --- The set-up that explorer_spec.lua shares with the shop's spec of that name.
-local explorer = require "usher.test.explorer"
+local explorer = require "usher.house.explorer"
 
 local REWARD = [[commands = { command { name = "reward",
     args = { { "event", "event" }, { "customer", "customer" }, { "seat", "seat" } }, run = function(tx, req)

@@ -1,6 +1,6 @@
 -- Labels: slow
 --- The explorer finds loopholes without being told what to look for, and reports nothing else.
-local explorer = require "usher.test.explorer"
+local explorer = require "usher.house.explorer"
 local test = require "usher.test"
 local shared = require "spec.policy.explorer.explorer_setup"
 
@@ -121,7 +121,7 @@ describe("the explorer", function()
             args = { { "to", "string", means = "email" }, { "on", "string", means = "event" },
                 { "name", "string", means = "table", complete = function() return { "window" } end } },
             run = function() return {} end } }]], { depth = 1 })
-        local lines, moves = {}, require("usher.test.explorer.moves").new(search.moves.world, search.moves.venue)
+        local lines, moves = {}, require("usher.house.explorer.moves").new(search.moves.world, search.moves.venue)
         for _, move in ipairs(moves:list { parties = { {} }, only = { dine = true } }) do
             lines[table.concat(move.words, " ")] = true
         end

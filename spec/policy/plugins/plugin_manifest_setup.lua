@@ -2,7 +2,7 @@
 local assert = require "luassert"
 local files = require "spec.support.files"
 local test = require "usher.test"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 
 -- Its command replaces members of a plugin's record, so that a spec can store what an older version stored.
 local REWRITING_POLICY = [[return policy { price = function() return 4000 end, commands = {

@@ -1,5 +1,5 @@
 -- Tests that a plugin can do only what its stored manifest lists, and that the summary of the manifest names all of it.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local shared = require "spec.policy.plugins.plugin_manifest_setup"
 
 local TWO_FACED = shared.TWO_FACED

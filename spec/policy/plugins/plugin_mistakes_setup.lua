@@ -1,7 +1,7 @@
 --- The set-up that plugin_mistakes_spec.lua shares with the shop's spec of that name.
 local assert = require "luassert"
 local test = require "usher.test"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 
 local FLAT, NEW = "price = function() return 3000 end", 'usher = "0.4", '
 

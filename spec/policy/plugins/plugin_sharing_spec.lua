@@ -1,6 +1,6 @@
 -- Tests that a plugin is rejected if it expects its two VMs to share a variable.
 local test = require "usher.test"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 
 local TEMPLATE = [[
 %s

@@ -1,7 +1,7 @@
 -- Labels: slow whole
 -- Tests how plugins are installed and changed, and how their hooks, rules and commands run beside the policy.
 local test = require "usher.test"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 
 local function new_house(options)
     options = options or {}

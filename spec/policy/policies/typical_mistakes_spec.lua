@@ -1,7 +1,7 @@
 -- Labels: slow whole
 -- Tests that typical mistakes get a message with a remedy, from `check` or at their first run, and that correct code
 -- gets none.
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local test = require "usher.test"
 
 local function paths(pattern)

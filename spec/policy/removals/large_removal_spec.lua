@@ -1,5 +1,5 @@
 --- Tests `remove-event --cancel-orders` for an event whose orders do not fit into one transaction.
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local test = require "usher.test"
 
 local REMOVE = "remove-event 1 --cancel-orders"

@@ -1,7 +1,7 @@
 -- The formats of certificates, checked against openssl, and the ACME client with an authority that misbehaves.
 local acme, crypto, x509 = require "base.acme", require "usher.crypto", require "base.x509"
 local files = require "spec.support.files"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local renewal = require "features.certificates.node.renewal"
 
 local DAY_MS = 86400000

@@ -1,7 +1,7 @@
 -- The leader's renewals, with the real `store-certificate` and an authority that follows RFC 8555 and RFC 9773.
 local crypto, x509 = require "usher.crypto", require "base.x509"
 local files = require "spec.support.files"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local stored = require "features.certificates.stored"
 local test = require "usher.test"
 

@@ -1,6 +1,6 @@
 -- Labels: slow
 -- Random seating plans, written in every supported form.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local plan_text = require "spec.support.plan_text"
 local workbook = require "spec.support.workbook"
 

@@ -27,7 +27,7 @@ describe("seating plans in the short form", function()
     end)
 
     it("reads a row's letter of another alphabet after a semicolon", function()
-        require "usher.test.core" -- It folds such letters.
+        require "usher.house.core" -- It folds such letters.
         for _, letter in ipairs { "Ñ", "Ö", "Ł", "Č", "Б", "ΙΑ" } do
             assert.equal(letter, plan.read(("N 1-3; %s 1-3; O 1-3"):format(letter)).rows[2].name)
         end

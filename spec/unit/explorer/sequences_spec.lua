@@ -1,5 +1,5 @@
-local Random = require "usher.test.random"
-local sequences = require "usher.test.sequences"
+local Random = require "usher.house.random"
+local sequences = require "usher.house.sequences"
 
 --- The moves are numbers, and the state is the largest so far. The law breaks when a 3 follows one of at least 50.
 local function play(largest, move) return math.max(largest, move), move == 3 and largest >= 50 and {} or nil end

@@ -1,5 +1,5 @@
 --- The orders that change while a script waits for its approval.
-require "usher.test.core"
+require "usher.house.core"
 local changed_orders = require "node.scripts.runs.changed_orders"
 
 require("node.scripts.cluster_support").open { define = function() end, feature_level = function() return 8 end }

@@ -1,5 +1,5 @@
 --- The check of scripts accepts valid Lua, and looks at the scripts of a node together.
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 
 package.loaded["base.host"] = { source = core.source, json = core.json } -- Only the binary provides this module.
 local known_commands = require "checker.scripts.known_commands"

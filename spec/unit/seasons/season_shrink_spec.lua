@@ -1,5 +1,5 @@
 --- Tests how the finding of a generated season is shrunk.
-local shrink = require "usher.test.season.shrink"
+local shrink = require "usher.house.season.shrink"
 
 describe("a season's finding", function()
     it("is shrunk even if it needs a move that has changed nothing", function()

@@ -17,7 +17,7 @@ describe("a date", function()
         assert.equal("2024-11-29 08:00:00-08:00", dates.read "2024-11-29T08:00-08:00")
         assert.equal("2024-11-29 19:30Z", dates.read "2024-11-29 19:30 UTC")
         assert.equal("2024-11-29 19:30 Europe/Berlin", dates.read "29.11.2024 19:30 Europe/Berlin")
-        require "usher.test.core" -- It has the time zones.
+        require "usher.house.core" -- It has the time zones.
         assert.same({ "2024-11-29 19:30+01:00", "2024-07-01 19:30+02:00" },
             { dates.read "2024-11-29 19:30 CET", dates.read "1.7.2024 7:30 pm cet" })
         assert.equal("2024-01-05", dates.read "Fri 1/5/2024")

@@ -1,4 +1,4 @@
-/* A Lua library that exposes the policy VM and the store to policy tests. lua/usher/test is built
+/* A Lua library that exposes the policy VM and the store to policy tests. lua/usher/house is built
  * on it. The library is linked into `usher policy test`. It is also built as usher_house.so, so
  * that the `busted` test runner can load it directly. A bundle is a policy's files in one string.
  *

@@ -136,5 +136,5 @@ int node_explore(lua_State *L)
         a->code = error_set(&a->error, ERR_BUSY, "another search is running; try again shortly");
         return await_error(L, a);
     }
-    return start(L, a, "usher.test.explorer.for_page", files, &is_running);
+    return start(L, a, "usher.house.explorer.for_page", files, &is_running);
 }

@@ -1,4 +1,4 @@
-/* Runs a node's script host inside a spec's process (lua/usher/test/script_side.lua). Plugins and
+/* Runs a node's script host inside a spec's process (lua/usher/house/script_side.lua). Plugins and
  * scripts get the VMs, tasks, limits and library that they have on a node. Their commands go to the
  * store of a test fixture, and the spec supplies the clock and the network.
  *
@@ -50,7 +50,7 @@
  * - "traced" says that the trace is complete. The process must then end.
  * - "done", id, outcome ends the work with this ID.
  * - "failed", label, error reports a timer or a hook. "append", path, text writes to a file.
- * - Any other message comes from lua/usher/test/script_vm.lua. */
+ * - Any other message comes from lua/usher/house/script_vm.lua. */
 #ifndef USHER_SCRIPT_SPEC_HOST_H
 #define USHER_SCRIPT_SPEC_HOST_H
 

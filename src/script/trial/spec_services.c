@@ -285,7 +285,7 @@ void spec_reply(struct spec_host *h, uint64_t id, const struct http_reply *reply
     }
 }
 
-/* ---- host.spec, which lua/usher/test/script_vm.lua describes ---- */
+/* ---- host.spec, which lua/usher/house/script_vm.lua describes ---- */
 
 static struct spec_host *host_of(lua_State *L) { return spec_host_of(script_vm(L)->scripts); }
 

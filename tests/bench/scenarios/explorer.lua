@@ -19,7 +19,7 @@ files.write(folder .. "/policy.lua", [[return policy {
         return false
     end } },
 }]])
-files.write(folder .. "/measure_spec.lua", ([[local explorer = require "usher.test.explorer"
+files.write(folder .. "/measure_spec.lua", ([[local explorer = require "usher.house.explorer"
 local function measure(what, options)
     local start = os.clock()
     local _, findings, search = explorer.run(options)

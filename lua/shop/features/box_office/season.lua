@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function guest_list(draw)
     return draw.owner == "box_office" and draw:pick { "Ann Baker +1", "Bob Cook, 2, bob@example.org\nCy Dale" } or nil
 end

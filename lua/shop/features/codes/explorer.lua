@@ -1,4 +1,4 @@
---- What this feature adds to the explorer (usher/test/explorer/features.lua).
+--- What this feature adds to the explorer (usher/house/explorer/features.lua).
 local stored = require "features.codes.stored"
 
 ---@type FeatureExplorer

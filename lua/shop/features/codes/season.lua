@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function cards_of(season)
     local cards = {}
     for _, code in ipairs(season:read "usher:codes" or {}) do

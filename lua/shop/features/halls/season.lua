@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local ANNEX = '{"rows":[{"row":"A","seats":6,"category":"stalls"},{"row":"C","seats":8,"category":"best"},\z
     {"row":"D","seats":6,"category":"stalls"}],"areas":[{"name":"FLOOR","capacity":24}]}'
 

@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 --- A few bookings, so that a later file often changes one that an earlier file has brought.
 local function bookings(draw)
     local rows = { "Order,Seat,Price,Barcode,Email,Status" }

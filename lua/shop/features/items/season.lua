@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local MAY_GIVE = { admin = true, manager = true }
 
 --- With `with_kept`, it adds what the venue has kept on cancellations, whose lines name no item.

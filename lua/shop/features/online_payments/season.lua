@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function transfer_of(draw) return draw:pick(draw.season:read "usher:transfers" or {}) end
 
 local function open_attempt(draw)

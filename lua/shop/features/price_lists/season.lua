@@ -1,9 +1,9 @@
---- The law that a ticket is priced in one way, for generated seasons (usher/test/season/parts.lua). It compares a
+--- The law that a ticket is priced in one way, for generated seasons (usher/house/season/parts.lua). It compares a
 --- corrected order with the quote for selling it so, and knows nothing about the commands that sell.
 local collections = require "base.collections"
 local line_sources = require "base.line_sources"
-local notation = require "usher.test.season.notation"
-local requests = require "usher.test.season.requests"
+local notation = require "usher.house.season.notation"
+local requests = require "usher.house.season.requests"
 
 local PASS, VOUCHER = "CARNET", "PROMO"
 local SET_VOUCHER = "set-code " .. VOUCHER .. " voucher --percent 20 --unlimited"
@@ -34,7 +34,7 @@ local function correct_sale(season, sold, wanted, command, seat, ...)
     end
     -- Added seats are single tickets, also beside a series or a package (docs/sell/season.md#correct-a-subscription).
     if command == "add-seats" and words[4] or not season:send("admin", words).ok then return false end
-    season.direct_sale = { order = sale.order, price = require("usher.test.core").json.decode(quote).price }
+    season.direct_sale = { order = sale.order, price = require("usher.house.core").json.decode(quote).price }
     return true
 end
 
@@ -208,7 +208,7 @@ end
 --- The action `move-equally ORDER POSITION UPHEAVAL...`. It puts the prices and the code back afterwards.
 local function move_equally(season, id, position, ...)
     season.detour_problem = nil
-    local ticket, json = tickets_of(season, id)[tonumber(position)], require("usher.test.core").json
+    local ticket, json = tickets_of(season, id)[tonumber(position)], require("usher.house.core").json
     local list = season:read("usher:price-list", "show")
     if not (ticket and list and ticket.seat:find "%d$") then return false end
     local text = json.encode(list.definition)

@@ -1,4 +1,4 @@
---- What this feature adds to the explorer (usher/test/explorer/features.lua).
+--- What this feature adds to the explorer (usher/house/explorer/features.lua).
 ---@type FeatureExplorer
 return {
     sell_with_price_list = function(id, price_list, chart, starts)

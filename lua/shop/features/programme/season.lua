@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local function price_list(draw)
     local fee = draw:pick { "", '{"text":"Booking fee","amount":"1.50"}',
         '{"text":"Service","amount":"2","per":"ticket","refundable":false}' }

@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 local collections = require "base.collections"
 
 local DAY_MS, IMPORT = 86400000, "usher:import"

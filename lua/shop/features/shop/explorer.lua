@@ -1,5 +1,5 @@
---- What this feature adds to the explorer (usher/test/explorer/features.lua).
-local json = require("usher.test.core").json
+--- What this feature adds to the explorer (usher/house/explorer/features.lua).
+local json = require("usher.house.core").json
 
 local function requires_answers(world, event)
     local ok, questions = world:send { words = { "usher:questions", event }, is_venue = true }
@@ -13,8 +13,8 @@ end
 return {
     has_guests = true,
     needs_client = requires_answers,
-    search = function(beyond) require("usher.test.explorer.answers").search(beyond) end,
-    draw_answers = function(...) return require("usher.test.explorer.answers").draw(...) end,
+    search = function(beyond) require("usher.house.explorer.answers").search(beyond) end,
+    draw_answers = function(...) return require("usher.house.explorer.answers").draw(...) end,
     advice = {
         ["set-answers"] = "`set-answers` keeps the price of a booking. A guest cannot send it for one, "
             .. "but a client can.",

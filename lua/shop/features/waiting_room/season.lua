@@ -1,4 +1,4 @@
---- What this feature brings to a generated season (usher/test/season/parts.lua).
+--- What this feature brings to a generated season (usher/house/season/parts.lua).
 --- Staff can add a room only to a production's date.
 local function add_date(draw) return "add-dates rush " .. draw:date("%Y-%m-%dT19:30", 9, 45) end
 

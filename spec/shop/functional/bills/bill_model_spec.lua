@@ -3,11 +3,11 @@
 --- each step.
 local cluster = require "spec.support.cluster"
 local episode = require "spec.shop.support.bill_model.episode"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local process = require "spec.support.process"
 local reports = require "spec.shop.support.bill_model.reports"
 local venue = require "spec.shop.support.bill_model.venue"
-local words = require "usher.test.words"
+local words = require "usher.house.words"
 
 local CHART = [[{"rows":[{"row":"A","seats":10,"category":"stalls"},{"row":"B","seats":8,"category":"circle"}],
     "areas":[{"name":"FLOOR","capacity":200}]}]]

@@ -7,7 +7,7 @@ local payments = require "spec.shop.support.payments"
 local plugin_cluster = require "spec.support.plugin_cluster"
 local process = require "spec.support.process"
 local files = require "spec.support.files"
-local split = require("usher.test.words").split
+local split = require("usher.house.words").split
 local json = require "cjson"
 local uv = require "luv"
 

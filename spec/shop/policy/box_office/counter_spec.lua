@@ -1,5 +1,5 @@
 --- Tests the box office's commands: counter sales, payments, corrections, exchanges, guest lists and house seats.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local test = require "usher.test"
 
 local POLICY = [[return policy {

@@ -1,10 +1,10 @@
 -- Labels: slow
 --- Tests that every built-in argument says what it means, and that its kind lists the values that exist.
 package.path = ".ci/docs/?.lua;" .. package.path
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local kinds = require "base.argument_kinds"
 local schema = require "node.api.schema"
-local split = require("usher.test.words").split
+local split = require("usher.house.words").split
 local test = require "usher.test"
 
 local SETTINGS = { transfer = { "--set", "holder=The Playhouse", "--set", "iban=DE02120300000000202051" } }

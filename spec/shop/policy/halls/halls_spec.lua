@@ -1,6 +1,6 @@
 -- Labels: slow
 --- Halls: their names, dates in several of them, overlaps, and moving a date with its audience.
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local json = require "cjson"
 local test = require "usher.test"
 

@@ -1,7 +1,7 @@
 --- The house and the helpers that the specs of imports (lua/shop/features/imports) share.
 local assert = require "luassert"
 local crypto = require "usher.crypto"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local importer_of = require("base.tables.importer")
 local test = require "usher.test"
 local tables = require "usher.tables"

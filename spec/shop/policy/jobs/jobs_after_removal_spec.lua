@@ -1,7 +1,7 @@
 -- Labels: slow
 --- Tests that the jobs of the shipped plugins cope with an event, a series or an order that is gone by the time
 --- they run.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local test = require "usher.test"
 
 local ANN = "guest-" .. ("a"):rep(32)

@@ -297,7 +297,7 @@ describe("a payment provider", function()
         house:pass "1m"
         local plan = house:grants { "retire-plan", os.date("!%Y-%m-%dT%H:%M:%SZ", house.now // 1000) }
         plan.file, plan.last_entry = "past.db", 0
-        house:grants { "retire-step", require("usher.test.core").json.encode(plan), "--finish" }
+        house:grants { "retire-step", require("usher.house.core").json.encode(plan), "--finish" }
         assert.same({}, reconcile())
     end)
 

@@ -1,6 +1,6 @@
 --- A ticket's code names exactly that ticket, also in a standing area.
 local priced = require "spec.shop.support.priced_house"
-local Random = require "usher.test.random"
+local Random = require "usher.house.random"
 
 local WHY = " --reason asked"
 local h, codes

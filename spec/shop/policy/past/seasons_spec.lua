@@ -2,12 +2,12 @@
 -- Long form: USHER_SEASONS=6
 --- Replays the logs of generated seasons, and compares the results with what the seasons went through.
 require "usher.test"
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local lines = require "features.past.lines"
-local moves = require "usher.test.season.moves"
-local parts = require "usher.test.season.parts"
-local Random = require "usher.test.random"
-local Season = require "usher.test.season.world"
+local moves = require "usher.house.season.moves"
+local parts = require "usher.house.season.parts"
+local Random = require "usher.house.random"
+local Season = require "usher.house.season.world"
 local sorted_keys = require("base.collections").sorted_keys
 local wording = require "features.past.wording"
 

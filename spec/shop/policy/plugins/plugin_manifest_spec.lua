@@ -1,7 +1,7 @@
 -- Labels: slow
 -- Tests that a plugin can do only what its stored manifest lists, and that the summary of the manifest names all of it.
 local files = require "spec.support.files"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local shared = require "spec.policy.plugins.plugin_manifest_setup"
 
 local TWO_FACED = shared.TWO_FACED

@@ -1,5 +1,5 @@
 -- Tests that plugins can use the libraries of policies, and that likely mistakes in a plugin are reported.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local shared = require "spec.policy.plugins.plugin_mistakes_setup"
 
 local FLAT, NEW = shared.FLAT, shared.NEW

@@ -100,7 +100,7 @@ describe("a price list", function()
     end)
 
     it("stores or rejects any combination of values without a script error", function()
-        local h, random = house(), require("usher.test.random").new(7)
+        local h, random = house(), require("usher.house.random").new(7)
         local values = { json.null, true, 0, -1, 1.5, 2 ^ 60, "", " ", "1", "%s", ("9"):rep(300),
             {}, { 1 }, { a = {} } }
         local function pick(list) return random:pick(list) end

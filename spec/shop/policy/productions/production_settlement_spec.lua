@@ -1,6 +1,6 @@
 --- The settlement of a command that changes the same order in several steps.
 local command_line = require "base.command_line"
-local script_side = require "usher.test.script_side"
+local script_side = require "usher.house.script_side"
 local test = require "usher.test"
 
 describe("an unpaid order for several dates", function()

@@ -1,7 +1,7 @@
 -- Labels: slow
 --- Every command that declares a seat is tried with standing places.
 package.path = ".ci/docs/?.lua;" .. package.path
-local core = require "usher.test.core"
+local core = require "usher.house.core"
 local kinds = require "base.argument_kinds"
 local test = require "usher.test"
 

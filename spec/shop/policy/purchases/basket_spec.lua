@@ -1,6 +1,6 @@
 -- Labels: slow
 --- Tests the basket at the counter: tickets and the plugins' goods in one transaction.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local test = require "usher.test"
 
 local POLICY = [[return policy { codes = {},

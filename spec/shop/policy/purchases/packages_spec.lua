@@ -1,5 +1,5 @@
 --- Packages: one price for several dates.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local priced = require "spec.shop.support.priced_house"
 local sums = priced.sums
 

@@ -1,7 +1,7 @@
 --- The seasons that once broke a law. Each is a file in the folder `saved`, named after its law and its last steps.
 local files = require "spec.support.files"
 local lfs = require "lfs"
-local notation = require "usher.test.season.notation"
+local notation = require "usher.house.season.notation"
 
 local M = { FOLDER = "spec/shop/policy/seasons/saved" }
 

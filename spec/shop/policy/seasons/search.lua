@@ -2,7 +2,7 @@
 --- usage: lua search.lua MINUTES [FIRST-SEED]
 package.path = "./?.lua;./lua/?.lua;" .. package.path
 require "usher.test"
-local notation = require "usher.test.season.notation"
+local notation = require "usher.house.season.notation"
 local saved = require "spec.shop.policy.seasons.saved"
 
 local KEPT = os.getenv "LAWS_KEEP" or saved.FOLDER
@@ -12,7 +12,7 @@ if not (minutes and first) then
     io.stderr:write "usage: ./dev laws [MINUTES [FIRST-SEED]]\n"
     os.exit(2)
 end
-local seasons, shown = require("usher.test.season.seasons").new {}, 0
+local seasons, shown = require("usher.house.season.seasons").new {}, 0
 
 local function keep_findings()
     for i = shown + 1, #seasons.findings do

@@ -1,11 +1,11 @@
 -- Labels: slow
 --- Shows that each law of a generated season can fail, and that a finding is shrunk into a spec.
 local test = require "usher.test"
-local Draw = require "usher.test.season.draw"
-local notation = require "usher.test.season.notation"
-local Random = require "usher.test.random"
-local requests = require "usher.test.season.requests"
-local Seasons = require "usher.test.season.seasons"
+local Draw = require "usher.house.season.draw"
+local notation = require "usher.house.season.notation"
+local Random = require "usher.house.random"
+local requests = require "usher.house.season.requests"
+local Seasons = require "usher.house.season.seasons"
 
 local SALE = [[
 1 admin add-event 1 house --currency EUR --rules taxed --attributes {"price":2500,"start":"2027-02-01T19:30Z"}
@@ -197,7 +197,7 @@ describe("a plugin in generated seasons", function()
         local path = os.tmpname()
         local _ <close> = setmetatable({}, { __close = function() os.remove(path) end })
         assert(io.open(path, "w")):write(setup or "return {}"):close()
-        return require("usher.test.season").run { plugin = source, setup_file = path, seasons = 1, turns = 30,
+        return require("usher.house.season").run { plugin = source, setup_file = path, seasons = 1, turns = 30,
             shipped = {} }
     end
 

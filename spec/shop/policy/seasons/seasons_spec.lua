@@ -3,7 +3,7 @@
 require "usher.test"
 local lfs = require "lfs"
 local saved = require "spec.shop.policy.seasons.saved"
-local Seasons = require "usher.test.season.seasons"
+local Seasons = require "usher.house.season.seasons"
 
 local SEEDS = 6
 

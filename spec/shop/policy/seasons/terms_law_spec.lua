@@ -1,7 +1,7 @@
 --- The law `terms` finds the gaps of a schedule that is written as wrappers, and none in `return_fee`.
-local notation = require "usher.test.season.notation"
+local notation = require "usher.house.season.notation"
 require "usher.test"
-local Seasons = require "usher.test.season.seasons"
+local Seasons = require "usher.house.season.seasons"
 
 local SALES = [[
 1 admin install self-service

@@ -1,6 +1,6 @@
 --- The requests that run plugins' jobs and timers. A job gets its data from a request that enqueues it.
 local prepared = require "spec.shop.policy.size.prepared"
-local script_side = require "usher.test.script_side"
+local script_side = require "usher.house.script_side"
 
 local M = {}
 

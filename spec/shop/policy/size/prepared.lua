@@ -54,7 +54,7 @@ end
 local function plan_retirement(venue, values)
     venue:must 'add-event old house --attributes {"start":"2020-01-01T10:00Z"}'
     local plan = venue:must "retire-plan 2020-06-01 --after e --grace 1d"
-    values.retirement = require("usher.test.core").json.encode { id = plan.id, number = plan.number, at = plan.at,
+    values.retirement = require("usher.house.core").json.encode { id = plan.id, number = plan.number, at = plan.at,
         before = plan.before, zone = "UTC", day = "2020-06-01", file = "old.db", last_entry = 0 }
     return true
 end

@@ -1,19 +1,19 @@
 --- A venue with every feature and shipped plugin, which can grow, and the requests that its declarations allow.
 local collections = require "base.collections"
-local core = require "usher.test.core"
-local Draw = require "usher.test.season.draw"
+local core = require "usher.house.core"
+local Draw = require "usher.house.season.draw"
 local kinds = require "base.argument_kinds"
-local moves = require "usher.test.season.moves"
+local moves = require "usher.house.season.moves"
 local node_commands = require "spec.shop.functional.size.node_commands"
-local notation = require "usher.test.season.notation"
-local parts_of = require "usher.test.season.parts"
+local notation = require "usher.house.season.notation"
+local parts_of = require "usher.house.season.parts"
 local plugin_keys = require "features.plugins.stored"
 local plugin_work = require "spec.shop.policy.size.plugin_work"
 local prepared = require "spec.shop.policy.size.prepared"
-local Random = require "usher.test.random"
-local requests = require "usher.test.season.requests"
-local script_side = require "usher.test.script_side"
-local Season = require "usher.test.season.world"
+local Random = require "usher.house.random"
+local requests = require "usher.house.season.requests"
+local script_side = require "usher.house.script_side"
+local Season = require "usher.house.season.world"
 
 local BUSY, DAY_MS = "final-1", 86400000
 local TRIES, ROUTE_TRIES, VARIANTS_MAX, MOVES = 30, 6, 5, 200

@@ -1,7 +1,7 @@
 -- Labels: slow
 -- Tests the waiting room: the order of visitors, when they are called, and what their passes allow.
 local test = require "usher.test"
-local random = require "usher.test.random"
+local random = require "usher.house.random"
 
 local BEFORE, OPENS = "2027-03-01 09:00", "2027-03-01 10:00"
 

@@ -1,5 +1,5 @@
 --- Runs one episode of random steps, and shortens it if it fails.
-local Random = require "usher.test.random"
+local Random = require "usher.house.random"
 local books = require "spec.shop.support.bill_model.books"
 local checks = require "spec.shop.support.bill_model.checks"
 local venue = require "spec.shop.support.bill_model.venue"

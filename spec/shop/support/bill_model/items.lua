@@ -1,6 +1,6 @@
 --- Sales and cancellations of items. buyers.lua describes the form of an action.
 local books = require "spec.shop.support.bill_model.books"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local law = require "spec.shop.support.bill_model.law"
 local money = require "spec.shop.support.bill_model.money"
 local terms = require "spec.shop.support.bill_model.terms"

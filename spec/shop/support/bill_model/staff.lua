@@ -1,6 +1,6 @@
 --- What staff do. buyers.lua describes the form of an action.
 local books = require "spec.shop.support.bill_model.books"
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local money = require "spec.shop.support.bill_model.money"
 local pricing = require "spec.shop.support.bill_model.pricing"
 local seats = require "spec.shop.support.bill_model.seats"

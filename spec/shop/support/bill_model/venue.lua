@@ -1,5 +1,5 @@
 --- Sets up the fixture for one episode, and sends it commands.
-local json = require("usher.test.core").json
+local json = require("usher.house.core").json
 local law = require "spec.shop.support.bill_model.law"
 local tariffs = require "spec.shop.support.bill_model.tariffs"
 local terms = require "spec.shop.support.bill_model.terms"

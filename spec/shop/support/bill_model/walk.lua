@@ -1,7 +1,7 @@
 --- Changes orders in ways for which the model has no books, such as a swap between tariffs or a move to an event
 --- without prices, while the tariffs change. Only the law of taxes judges the bills.
-local Random = require "usher.test.random"
-local json = require("usher.test.core").json
+local Random = require "usher.house.random"
+local json = require("usher.house.core").json
 local law = require "spec.shop.support.bill_model.law"
 local priced_house = require "spec.shop.support.priced_house"
 local tariffs = require "spec.shop.support.bill_model.tariffs"

@@ -293,7 +293,7 @@ function verbs.explore(req)
     local checked, message, code, hint = verbs.check(req)
     if not checked then return nil, message, code, hint end
     local plugins = json.list {}
-    for i, plugin in ipairs(node.require "usher.test.explorer.cluster_plugins"(ask_about_plugins)) do
+    for i, plugin in ipairs(node.require "usher.house.explorer.cluster_plugins"(ask_about_plugins)) do
         plugins[i] = { name = plugin.name, files = plugin[1], settings = plugin[2] }
     end
     local result

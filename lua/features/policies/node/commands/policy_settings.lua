@@ -5,7 +5,7 @@ local adjustable_default = node.require "features.policies.adjustable_default"
 local diff = node.require "base.diff"
 local rehearsal = node.require "node.rehearsal.start"
 local setting_values = node.require "features.policies.setting_values"
-local unbundled = node.require "usher.test.unbundled"
+local unbundled = node.require "usher.house.unbundled"
 
 local function rehearse(ctx, req)
     local current, message, code, hint = usher.call("usher:policy-settings", {})
