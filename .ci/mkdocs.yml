@@ -28,18 +28,28 @@ nav:
           - concepts/consistency.md
           - concepts/safety.md
           - concepts/glossary.md
-      - Program:
+      - Policies:
           - program/write-policy.md
           - program/prices.md
           - program/test-policy.md
+          - program/change-policy.md
+          - program/debug-policy.md
+          - program/hooks.md
+          - program/best-seats.md
           - program/commands.md
-          - program/console.md
+      - Scripts:
           - program/scripts.md
+          - program/apply.md
           - program/node-scripts.md
           - program/test-scripts.md
+      - Console:
+          - program/console.md
+          - program/command-line.md
+          - program/scratch.md
+          - program/past.md
+      - Plugins:
           - program/plugins.md
           - program/routes.md
-          - program/apply.md
           - program/lua.md
       - Connect:
           - connect/http.md
@@ -85,11 +95,17 @@ nav:
       - reference/responses.md
       - reference/errors.md
       - Configuration: reference/configuration.md
+      - reference/policy-basics.md
       - Policy API: reference/lua-api.md
       - Script API: reference/script-api.md
       - Libraries: reference/libraries.md
       - reference/versions.md
+      - reference/rules.md
       - reference/runs.md
+      - reference/apply.md
+      - reference/console.md
+      - reference/editors.md
+      - reference/older-upgrades.md
       - reference/older-forms.md
       - reference/http.md
       - reference/resp.md
@@ -116,6 +132,7 @@ nav:
       - internals/runs.md
       - internals/apply.md
       - internals/command-lines.md
+      - internals/profiles.md
       - internals/state.md
       - internals/orders.md
       - internals/plugins.md

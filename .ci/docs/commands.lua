@@ -25,7 +25,7 @@ more; `usher help all` lists the commands of a running node. You can send a comm
 | Interface | Example |
 |---|---|
 | [Command line](../program/console.md) | `usher hold 1 ann A1` |
-| [Console](../program/console.md#use-the-console) | `hold 1 ann A1` |
+| [Console](../program/console.md) | `hold 1 ann A1` |
 | [HTTP](../connect/http.md) | `POST /v1/hold` with `{"event":"1","customer":"ann","seats":["A1"]}` |
 | [Redis client](resp.md) | `HOLD 1 ann A1` |
 | [Lua script](../program/scripts.md) | `usher.hold { event = "1", customer = "ann", seats = { "A1" } }` |
@@ -65,10 +65,10 @@ local CONVENTIONS = [[
 | `--request ID` | Writes | Makes retries safe. Requests with the same ID have one effect and the same response. Generate one ID for each customer action, and reuse it on retries. Results are remembered for 24 hours or 1,000,000 IDs. Over HTTP, use the `Idempotency-Key` header. |
 | `--dry-run` | Writes and reads | Evaluates the request without changing anything. The response gains the fields of [DryRun](responses.md#dryrun). |
 | `--linearizable` | Reads | Checks with the leader that the data is current. |
-| `--columns NAME,...` | The shell and the console | [Chooses the columns](../program/console.md#choose-columns) of the output. `all` shows every field. |
-| `--sort [-]COLUMN` | The shell and the console | [Sorts a list](../program/console.md#sort-and-filter). With `-`, the highest value comes first. |
-| `--filter CONDITION` | The shell and the console | [Selects the rows](../program/console.md#sort-and-filter) of a list, as in `--filter 'balance>0'`. May be repeated. |
-| `--day DAY` | The shell and the console | [Selects one day](../program/console.md#sort-and-filter) in a list whose command has no such option. |
+| `--columns NAME,...` | The shell and the console | [Chooses the columns](../program/command-line.md#choose-columns) of the output. `all` shows every field. |
+| `--sort [-]COLUMN` | The shell and the console | [Sorts a list](../program/command-line.md#sort-and-filter). With `-`, the highest value comes first. |
+| `--filter CONDITION` | The shell and the console | [Selects the rows](../program/command-line.md#sort-and-filter) of a list, as in `--filter 'balance>0'`. May be repeated. |
+| `--day DAY` | The shell and the console | [Selects one day](../program/command-line.md#sort-and-filter) in a list whose command has no such option. |
 | `--min-index N` | Reads | Waits until the node has applied this log index, for example the `index` of an earlier response. |
 | `--local` | Reads | Uses the node's data without waiting, even if it is stale. |
 
@@ -178,7 +178,7 @@ local function add_command(out, command, successor)
         command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
     add(field "description" .. (command.audience == "pages" and "\n\nThis command exists for Usher's own pages." or ""))
     if command.about_node then
-        add(("It %s [one node](../program/console.md#commands-about-one-node)."):format(
+        add(("It %s [one node](../program/command-line.md#commands-about-one-node)."):format(
             command.about_node == "reports" and "reports on" or "changes"))
     end
     local rows = {}

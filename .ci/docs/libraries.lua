@@ -9,6 +9,13 @@ Policies, plugins and scripts load these modules with `require`. An invalid argu
 parses external input, such as a file or a URL, returns `nil` if the input is malformed. The functions `http` and
 `mail` are globals, which the [script API](script-api.md) describes.]]
 
+local CJSON = [=[
+`require "cjson"` and `require "cjson.safe"` provide the interface of lua-cjson 2.1.0 in scripts and policies.
+
+Unlike lua-cjson, the module sorts keys, so that every replay produces the same text. It keeps integers exact and
+decoded empty lists as `[]`, rejects a table with both the keys `1` and `"1"`, does not escape `/`, accepts only
+standard JSON in UTF-8, and nests at most 128 levels.]=]
+
 local MODULES = { { "money", "Amounts" }, { "crypto", "Cryptography" }, { "url", "URLs and forms" }, { "csv", "CSV" },
     { "tables", "Imports" }, { "email", "E-mail addresses" }, { "html", "HTML templates" }, { "qr", "QR codes" },
     { "design", "The venue's design" }, { "pdf", "PDF files" }, { "zip", "ZIP archives" },
@@ -35,6 +42,8 @@ function M.text()
             end
         end
     end
+    page:heading(2, "cjson")
+    page:add(CJSON)
     return markdown.page("the annotations in lua/usher", page.blocks)
 end
 

@@ -6,9 +6,9 @@ local plugin_methods = require "features.plugins.methods"
 local M = { page = "docs/reference/lua-api.md" }
 
 local INTRODUCTION = [[
-This page lists everything that a policy and its tests can use. [Write a policy](../program/write-policy.md) is the
-guide, and `lua/policy/` contains complete examples. Scripts have a different API, which is described in the
-[script API](script-api.md).
+This page lists everything that a policy and its tests can use, and [Policy basics](policy-basics.md) has the part that
+most policies need. [Write a policy](../program/write-policy.md) is the guide, and `lua/policy/` contains complete
+examples. Scripts have a different API, which is described in the [script API](script-api.md).
 
 - Times are integers in milliseconds since 1970. Durations are integers in milliseconds, unless a description says
   otherwise. Amounts of money are integers in the currency's minor unit, such as cents.
@@ -32,7 +32,7 @@ return policy {
 ```
 
 Every rule except `overbook` accepts `exempt`, a list of roles that the rule does not apply to, and
-[`observe = true`](../program/test-policy.md#observe-a-rule).
+[`observe = true`](../program/change-policy.md#observe-a-rule).
 
 A time in a rule's parameters has one of these forms:
 

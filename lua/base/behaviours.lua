@@ -47,7 +47,7 @@ M.ALL = {
         "Piped lines stop at the first error, and a `$` value that only a terminal would evaluate is an error." },
 
     { "limited_stalls", "0.8", "Scripts",
-        "Work that cannot pause, such as one pattern match, has a [time limit](../program/scripts.md#limits)." },
+        "Work that cannot pause, such as one pattern match, has a [time limit](runs.md#time-and-memory)." },
     { "late_run_options", "0.8", "Scripts",
         "The options of `run` also count after the script's name, and a script declares its own." },
     { "bounded_runs", "0.8", "Scripts", "A client script writes only within "

@@ -1,4 +1,5 @@
---- This version declares every command, argument, response field, error and CSV column that a release declares.
+--- This version declares every command, argument, response field, error and CSV column that a release declares, and
+--- links to the previous release's manual keep working.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
@@ -97,3 +98,30 @@ for _, release in ipairs(releases.since(6)) do
         describe_interface(release)
     end)
 end
+
+--- Returns the set of a page's anchors, with "" for the page itself. A missing page has none.
+---@param marks string The pattern of the marks before a heading that counts.
+local function anchors_of(path, marks)
+    local file <close> = io.open(path)
+    if not file then return {} end
+    local text, anchors = "\n" .. file:read "a":gsub("```.-```", ""), { [""] = true }
+    for title in text:gmatch("\n" .. marks .. " ([^\n]+)") do
+        anchors[title:lower():gsub("[^%w_ -]", ""):gsub(" ", "-")] = true
+    end
+    for id in text:gmatch '<a id="(.-)">' do anchors[id] = true end
+    return anchors
+end
+
+it("the manual has each page and heading of the previous release, or an <a id> in its place", function()
+    local tree, lost, count = releases.previous.tree, {}, 0
+    local pages <close> = assert(io.popen(("cd '%s' && find docs -name '*.md'"):format(tree)))
+    for page in pages:lines() do
+        local current = anchors_of(page, "#+")
+        for anchor in pairs(anchors_of(tree .. "/" .. page, "##+")) do -- A link to a title still opens its page.
+            count = count + 1
+            if not current[anchor] then lost[#lost + 1] = page .. "#" .. anchor end
+        end
+    end
+    assert.is_true(count > 1000, count)
+    assert.same({}, lost)
+end)

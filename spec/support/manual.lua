@@ -176,14 +176,14 @@ function Reader:run(step)
 end
 
 --- Follows a page, and raises an error at the first example that does not behave as shown.
----@param page string A path, or `PATH:PART`.
+---@param page string A path or `PATH:PART`, or several with spaces between them if they continue each other.
 ---@param setup string? A shell command that creates the state that the page assumes.
 ---@param program string? The program that runs the nodes and the examples, if it is not the full one.
 ---@return integer count The number of files and commands on the page.
 function M.follow(page, setup, program)
     local c = plugin_cluster.new { program = program }
     local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
-    local steps = steps_of(M.read(page))
+    local steps = steps_of((page:gsub("%S+", M.read)))
     local ok, err = pcall(function()
         for _, name in ipairs { "/usher", "/usher-core" } do
             assert(uv.fs_symlink(assert(uv.fs_realpath(program or cluster.usher)), reader.dir .. name))

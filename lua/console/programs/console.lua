@@ -5,7 +5,7 @@ local program = require "console.program"
 ---@type Program
 return {
     position = 20, since = "0.1.0", summary = "Type commands and Lua",
-    description = "Opens an interactive [console](../program/console.md#use-the-console) that accepts commands and "
+    description = "Opens an interactive [console](../program/console.md) that accepts commands and "
         .. "Lua.",
     example = "usher console -c events -c '= #usher.events()'",
     args = { { "addr", "string", optional = true, help = "the nodes to connect to, as for `--at`" } },

@@ -16,7 +16,7 @@ local SLOWDOWN_MAX = 10 -- On a machine that is busier still, the comparison tak
 
 ---@type FormArgument
 M.OPTION = { "compare", "bool", for_client = true,
-    help = "[compare the behaviour](../program/test-policy.md#compare-two-policies) also without a terminal" }
+    help = "[compare the behaviour](../program/change-policy.md#compare-two-policies) also without a terminal" }
 
 --- Tells whether a deployment compares: for a person who watches it, or on request.
 ---@param o Invocation

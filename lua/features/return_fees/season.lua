@@ -17,7 +17,7 @@ local WRAPPERS = ([[wrappers = { release = false, ["cancel-seat"] = function() d
         return proceed(req)
     end },]]):format(NEAR_MS, NEAR_FEE, FAR_FEE)
 
---- The exceptions of docs/program/prices.md#who-pays-no-fee. Every other command is bound, also a new one.
+--- The exceptions of docs/reference/prices.md#who-pays-no-fee. Every other command is bound, also a new one.
 local EXEMPT = require("base.collections").set_of "cancel-event cancel-orders remove-event move-free change-type"
 
 local function is_exempt(season, step)

@@ -247,7 +247,7 @@ function RecordSet:each(where, options) end
 ---@field on? string|string[] The kinds of request that the rule evaluates: `take`, `reseat`, `confirm`, `extend`,
 --- `wait`, `split`, `give`, `join`, `scan` and `reenter`. The default is `take` and `reseat`. With
 --- `always`, the rule [holds on every path](../program/write-policy.md#make-a-rule-hold-always).
----@field observe? boolean If true, it [only counts](../program/test-policy.md#observe-a-rule) what it would reject.
+---@field observe? boolean If true, it [only counts](../program/change-policy.md#observe-a-rule) what it would reject.
 ---@field seat? fun(tx: Tx, ask: Ask, seat: Seat, place: Place|nil): boolean Returns whether one numbered seat is
 --- allowed. It is never called for areas. To skip seats, a search such as `best` first calls it without `place`, and
 --- ignores an error in that call. The seats that the search chooses are judged again, with `place`.

@@ -331,7 +331,7 @@ return {
     verbs = {
         { name = "new", run = project.new "policy", reads = true, since = "0.3.0", summary = "Start a policy",
             description = "Creates a folder with a small working policy, its tests and the [types for "
-                .. "editors](../program/write-policy.md#set-up-your-editor). It needs no cluster.",
+                .. "editors](editors.md#set-up-your-editor). It needs no cluster.",
             example = "usher policy new autumn",
             args = { { "folder", "file", help = "the folder to create" } },
             options = { { "from", "string", meta = "NAME",
@@ -369,7 +369,7 @@ return {
         { name = "diff", run = diff_policies, is_raw = true, reads = true, summary = "Compare two policies",
             description = "Prints the lines in which a policy differs from the active one, or two versions or two "
                 .. "paths from each other. At a terminal, it also [compares their "
-                .. "behaviour](../program/test-policy.md#compare-two-policies). Two paths need no cluster.",
+                .. "behaviour](../program/change-policy.md#compare-two-policies). Two paths need no cluster.",
             args = { PATH_OR_VERSION, { "other", "file", optional = true, meta = "PATH|VERSION",
                 help = "the newer policy, of the same kind" } },
             options = { compare.OPTION, MOVES } },
@@ -381,7 +381,7 @@ return {
             args = { PATH_OR_VERSION }, options = REPLAY },
         { name = "requests", run = run_debugger, reads = true, has_lax_flags = true, since = "0.3.0",
             summary = "List recent requests",
-            description = "Lists recent requests, so that you can [debug](../program/test-policy.md#debug-a-request) "
+            description = "Lists recent requests, so that you can [debug](../program/debug-policy.md#debug-a-request) "
                 .. "one of them.",
             example = "usher policy requests --rejected --since 2d",
             args = { { "text", "string", optional = true, many = true,
@@ -398,7 +398,8 @@ return {
             keeps_dashes = true, has_lax_flags = true, since = "0.3.0",
             summary = "Step through a request",
             description = "Replays a request on a copy of the state, in a "
-                .. "[debugger](../program/test-policy.md#debug-a-request) that reads its commands from standard input.",
+                .. "[debugger](../program/debug-policy.md#debug-a-request) that reads its commands from "
+                .. "standard input.",
             example = "usher policy debug book 1 ann C1 </dev/null",
             args = {
                 { "target", "file", optional = true, meta = "REQUEST|ORDER|PATH|COMMAND",

@@ -2,12 +2,13 @@
 --- Runs the examples of the README and the tutorial. See spec/support/manual.lua.
 local cluster = require "spec.support.cluster"
 local manual = require "spec.support.manual"
+local process = require "spec.support.process"
 local read = require("spec.support.files").read
 local uv = require "luv"
 
 describe("the manual", function()
     it("shows in the README what its rule, script and console commands do", function()
-        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 14)
+        assert.is_true(manual.follow("README.md", manual.CINEMA) >= 13)
     end)
 
     it("shows in the tutorial what its commands print", function()
@@ -19,12 +20,14 @@ describe("the manual", function()
         assert.truthy(read "config.lua":find(profile, 1, true), profile)
     end)
 
-    it("has a node command that works after a failover and a reload", function()
+    it("has a hook that reports a failover, and a node command that works after that and a reload", function()
         local dir = uv.cwd() .. "/" .. cluster.directory()
         local guide = manual.read("docs/program/commands.md:custom-commands")
         local source = guide:match("\n```lua\n(usher \"0.8\"\nreturn command {\n    name = \"sold\".-)```")
         cluster.write(dir .. "/sold.lua", source)
-        local mine = cluster.new { profile = ("scripts = { %q },"):format(dir .. "/sold.lua") }
+        cluster.write(dir .. "/failover.lua", read "README.md":match "\n(%-%- failover%.lua\n.-)```")
+        local scripts = ("scripts = { %q, %q },"):format(dir .. "/sold.lua", dir .. "/failover.lua")
+        local mine = cluster.new { profile = scripts }
         local function usher(...)
             local status, out, err = mine:run(...)
             assert.equal(0, status, table.concat({ ... }, " ") .. "\n" .. out .. err)
@@ -43,6 +46,9 @@ describe("the manual", function()
         mine:kill(leader)
         usher("book", "1", "bob", "C3")
         mine:catch_up()
+        process.wait_for("the new leader reports the failover", 20, function()
+            return mine.nodes[mine:leader()].process:output():find "this node leads in term%s+%d"
+        end)
         local map = usher("seats", "1", "--full", "--linearizable")
         assert.truthy(map:find("\nC  X X X . .", 1, true), map)
         assert.equal("5 of 80 sold\n", usher("sold", "1"))

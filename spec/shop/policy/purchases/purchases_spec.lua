@@ -538,7 +538,7 @@ it("a swap after a rise of prices makes no ticket free", function()
 end)
 
 it("the manual's insurance is charged on each part of a hold", function()
-    local manual = require "spec.support.files".read "docs/program/write-policy.md"
+    local manual = require "spec.support.files".read "docs/program/hooks.md"
     house = test.house { rows = { "A: ...." }, policy = manual:match "%-%- insured/policy.lua\n(.-)```" }
     local orders = run("split %s A1", run("hold 1 ann A1..A3").order).orders
     assert.same({ 8400, 4200 }, { orders[1].price, orders[2].price })

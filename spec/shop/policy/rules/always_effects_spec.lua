@@ -105,7 +105,7 @@ describe("a rule that holds always", function()
         names[#names + 1] = name
     end
     assert(#names > 40)
-    local cases = read "docs/program/write-policy.md":match "### Make a rule hold always(.-)\n### "
+    local cases = read "docs/reference/rules.md":match "## Rules that hold always(.*)"
         .. read "docs/sell/policies.md":match "\nA rule with `on = \"always\"`[^\n]*"
 
     for _, name in ipairs(names) do
