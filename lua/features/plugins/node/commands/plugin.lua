@@ -151,8 +151,8 @@ local FORMS = {
     show = { "NAME [--only FILE]", 1, 1, only = true },
     check = { "BUNDLE|NAME", 1, 1 },
     install = { "BUNDLE|NAME [--set SETTING=VALUE]... [--yes] [--force] [--expect N] [--author WHO]", 1, 1,
-        set = true, yes = true, force = true, expect = true, author = true },
-    update = { "[--yes] [--author WHO]", 0, 0, yes = true, author = true },
+        set = true, force = true, expect = true, author = true },
+    update = { "[--yes] [--author WHO]", 0, 0, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true, quick = true },
     set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
@@ -160,7 +160,7 @@ local FORMS = {
     enable = { "NAME", 1, 1, expect = true },
     disable = { "NAME", 1, 1, expect = true },
     rollback = { "NAME [REVISION] [--set SETTING=VALUE]... [--yes] [--force]", 1, 2,
-        set = true, yes = true, expect = true, force = true, check = true },
+        set = true, expect = true, force = true, check = true },
     remove = { "NAME [--purge]", 1, 1, purge = true, expect = true },
 }
 
@@ -196,8 +196,8 @@ local function run(ctx, req)
         local name = option[1]
         local value = req[name]
         local is_empty_list = type(value) == "table" and not value[1]
-        -- `form[name]` is true if the subcommand accepts this option.
-        if value and not is_empty_list and not form[name] then fits = false end
+        -- `form[name]` is true if the subcommand accepts this option. Every command line may have --yes.
+        if value and not is_empty_list and not form[name] and name ~= "yes" then fits = false end
     end
     if not fits then
         -- If `usage` is empty, gsub removes the trailing space.
