@@ -19,6 +19,7 @@
 ---@field copy_describe function
 ---@field check_access fun(name: string): true?, string?, string?, string?
 ---@field seed_random fun(seed: string)
+---@field has_drawn fun(): boolean
 ---@field journal RunJournal runs/calls.lua sets it.
 ---@field job? { queue: string, id: string } A scheduled job has only this, `host`, `source` and `options`.
 ---@field send_batch function

@@ -81,6 +81,13 @@ static int seed_random(lua_State *L)
     return 0;
 }
 
+/* Implements has_drawn(), which tells whether the task has used its seed. */
+static int has_drawn(lua_State *L)
+{
+    lua_pushboolean(L, task_current(L)->has_drawn);
+    return 1;
+}
+
 /* Inserts a preparation step before a client's script runs. The task was set up to call run(chunk,
  * ...). It now calls prepare(context, run, chunk, ...), where `prepare` is the function in
  * lua/node/scripts/client_script.lua that sets up the modules and the dry run. Runs in protected
@@ -95,6 +102,7 @@ static int insert_preparation(lua_State *L)
                                           { "copy_batch", dry_run_batch },
                                           { "check_access", check_access },
                                           { "seed_random", seed_random },
+                                          { "has_drawn", has_drawn },
                                           { NULL, NULL } };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;

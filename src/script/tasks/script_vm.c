@@ -34,6 +34,7 @@ static int random_word(lua_State *L, uint64_t *out)
     struct scripts *s = script_vm(L)->scripts;
     if (s->running != NULL && s->running->co == L && s->running->is_seeded) {
         *out = random_u64(&s->running->random);
+        s->running->has_drawn = true;
     } else {
         s->env->ops->random(s->env, out, sizeof *out);
     }

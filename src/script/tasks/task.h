@@ -57,6 +57,7 @@ struct task {
     bool is_job; /* No client waits for it, so it gives way to writes. */
     bool has_mailed;
     bool is_seeded; /* Whether `random` is the source of its math.random. */
+    bool has_drawn; /* Whether it has taken a number from `random`. */
     struct random random;
     int exit_status;
     /* The error that kept the task from starting. It is valid only if `failed_early` is set. */

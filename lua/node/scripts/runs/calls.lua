@@ -275,7 +275,6 @@ function M.run(context, call_copy, script, ...)
         if not run:resume() then return end
         journal:load()
         journal:announce()
-        if not context.job then require "node.scripts.runs.draws"(journal) end
     end
     run:note_start()
     if script(...) ~= false then finish(journal) end

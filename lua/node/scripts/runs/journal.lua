@@ -120,6 +120,8 @@ end
 ---@param id string
 function Journal:enter(id)
     local earlier = self.half_done[id]
+    -- Each attempt has a new seed, so a number that is drawn before a unit may choose other work this time.
+    if self.run.options.resume and self.run.options.seed then self.run.has_drawn = self.run.context.has_drawn() end
     self.unit = { id = id, counts = {}, writes = 0, unsaved = "", earlier = earlier, has_notes = earlier ~= nil }
     self.half_done[id] = nil
 end

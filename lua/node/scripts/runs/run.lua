@@ -50,7 +50,7 @@ local stop_message ---@type fun(): string
 ---@field opened table<string, true> All paths that it has opened.
 ---@field is_allowed? boolean Whether it has passed bounds.lua.
 ---@field is_repeatable? boolean
----@field has_drawn? boolean Whether this resumed attempt has drawn a random number outside a unit.
+---@field has_drawn? boolean Whether this resumed attempt had drawn a random number when its unit began.
 ---@field has_kept_limit? boolean Whether an option of an earlier attempt limits it.
 ---@field has_drafts? boolean Whether the client holds back what it has written to files.
 ---@field arguments string[]
