@@ -54,8 +54,9 @@ local function open(host)
     function host.call(name, ...)
         local kind, in_dry_run = host.command_kind(name)
         local outcome = first.send({ { name, ... }, kind = kind, in_dry_run = in_dry_run })[1]
-        if outcome.code then return nil, outcome.message, outcome.code, outcome.hint end
-        return outcome.response
+        if not outcome.code then return outcome.response end
+        if not outcome.hint then return nil, outcome.message, outcome.code end -- `print` would show a fourth nil.
+        return nil, outcome.message, outcome.code, outcome.hint
     end
 end
 

@@ -136,7 +136,7 @@ describe("the console and `usher run`", function()
 
     it("prints a table that is not JSON, and explains that `run` needs a script", function()
         assert.matches("^{ f = <function> }", (select(2, usher { "console", "-c", "= { f = print }" })))
-        assert.matches("run SCRIPT", (select(3, usher { "console", "-c", "run" })))
+        assert.matches("usage: run %[SCRIPT", (select(3, usher { "console", "-c", "run" })))
     end)
 
     it("prints a chart that add-chart accepts, and shows how to continue a limited list", function()
