@@ -41,6 +41,7 @@ end
 --- Returns the lowest staff role that may run a command, as command_staff_role() in src/command/permission.c does.
 local function staff_role_of(spec)
     if spec.staff_role then return spec.staff_role end
+    if spec.audience == "usher" and spec.access ~= "public" then return "none" end
     if spec.access == "operator" and spec.kind == "node" then return "none" end
     return require("features.access.staff").role_for(spec)
 end
