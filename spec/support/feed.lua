@@ -7,11 +7,18 @@ local json = require "cjson"
 local Witness = {}
 Witness.__index = Witness
 
+--- Returns the webhook's key `events` with all kinds, because the default leaves out money and check-ins.
+local function all_events()
+    for _, key in ipairs(dofile("lua/features/jobs/config.lua")[1][2].item.keys) do
+        if key[1] == "events" then return ("events = { %s }"):format((key[2].item.name:gsub("`", ""))) end
+    end
+end
+
 --- `profile` has the webhook for the nodes' profile.
 function Witness.new()
     local receiver = shop.start()
-    return setmetatable({ copy = Copy.new(), receiver = receiver, profile = shop.profile(receiver.port),
-        unnamed = {}, named_at = {}, seen = 0, gaps = 0, missed_at = 0 }, Witness)
+    return setmetatable({ copy = Copy.new(), receiver = receiver, unnamed = {},
+        profile = shop.profile(receiver.port, assert(all_events())), named_at = {}, seen = 0, gaps = 0, missed_at = 0 }, Witness)
 end
 
 function Witness:close() self.receiver.close() end
