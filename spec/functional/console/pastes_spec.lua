@@ -29,7 +29,7 @@ describe("the console", function()
         idle()
     end
 
-    local function open() start { usher, "console" } end
+    local function open() start { "sh", "-c", 'cd "$0" && exec "$1" console', dir, usher } end
 
     local function paste(text, expected)
         t:paste(text, true)

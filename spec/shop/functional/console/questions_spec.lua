@@ -84,9 +84,11 @@ describe("a question", function()
         { "at the prompt", at_prompt "%s" },
         { "at the prompt with a file", at_prompt "> out.txt %s" },
         { "at the prompt with a file at the end", at_prompt "%s > out.txt", is_for_client = true },
-        { "at the prompt with a prefix", at_prompt "usher:%s" },
+        { "at the prompt with a prefix", at_prompt "usher:%s", skips_apply = true },
         { "in a paste", at_prompt "x = 1\n%s\nx = 2" },
-        { "in a console behind a pipe", function(line) prompt(line, "usher console 2>&1 | cat") end },
+        -- `apply` is a program of its own, which refuses because neither of its outputs is a terminal.
+        { "in a console behind a pipe", function(line) prompt(line, "usher console 2>&1 | cat") end,
+            skips_apply = true },
         { "from `edit`", function(line)
             cluster.write(c.dir .. "/lines.txt", line .. "\n")
             assert(uv.fs_utime(c.dir .. "/lines.txt", 1, 1))
@@ -138,6 +140,8 @@ describe("a question", function()
     for _, way in ipairs(WAYS) do
         if not way.is_for_commands then
             it("of `run` comes " .. way[1], function() declines(way[2], "run sweep.lua") end)
+        end
+        if not (way.is_for_commands or way.skips_apply) then
             it("of `apply` comes " .. way[1], function() declines(way[2], "apply site") end)
         end
     end
