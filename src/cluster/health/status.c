@@ -57,6 +57,8 @@ static void fill_member(struct cluster *c, const struct raft_server *s, struct c
     m->vitals_ms = m->heard_ms = UINT64_MAX; /* These are ages, and UINT64_MAX means never. */
     if (m->self) {
         m->vitals = c->health_state->vitals;
+        m->vitals.broken_links = links_broken(c); /* The last report may be a tick old. */
+        m->vitals.members_hash = links_members_hash(c);
         m->vitals_ms = m->heard_ms = 0;
         m->clock_known = true;
         m->digest_agrees = 1;
