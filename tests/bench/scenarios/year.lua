@@ -22,6 +22,7 @@ end
 local year = require "tests.bench.year.data"(events, orders, os.time())
 
 local SECONDS_MAX, BATCH, LAST_TRIP = 3600, 1000, year.event(events - 1).id
+local SNAPSHOTS, AFTER_PREVIEW_SECONDS = 5, 60
 local POLICY = [[local rules = require "usher.rules"
 return policy { rules = { rules.max_per_customer(20) }, price = rules.price_zones { default = 1900 },
     charges = { { text = "Service", per = "order", price = 100 }, { text = "VAT", percent = 7, included = true } } }]]
@@ -59,19 +60,26 @@ local function attempt(what, work, ...)
     io.stderr:write(("%s failed: %s\n"):format(what, problem))
 end
 
---- Runs `usher` with these arguments, whose output must contain `expected`.
-local function run_client(figure, expected, ...)
-    local began, cpu, stall, link = process.now(), cpu_seconds(), 0, assert(c:connect(1, SECONDS_MAX))
-    os.remove(c.dir .. "/output")
-    local client = process.start({ cluster.usher, ... },
-        { out = c.dir .. "/output", env = { USHER_ADDR = c.nodes[1].address, TMPDIR = c.dir } })
-    process.wait_for(figure, SECONDS_MAX, function()
+--- Sends PING to the first node until `is_done` returns true, and returns the longest wait in seconds.
+local function ping_until(what, is_done)
+    local stall, link = 0, assert(c:connect(1, SECONDS_MAX))
+    process.wait_for(what, SECONDS_MAX, function()
         local sent = process.now()
         assert(link:call "PING")
         stall = math.max(stall, process.now() - sent)
-        return client:ended()
+        return is_done()
     end)
     link:close()
+    return stall
+end
+
+--- Runs `usher` with these arguments, whose output must contain `expected`.
+local function run_client(figure, expected, ...)
+    local began, cpu = process.now(), cpu_seconds()
+    os.remove(c.dir .. "/output")
+    local client = process.start({ cluster.usher, ... },
+        { out = c.dir .. "/output", env = { USHER_ADDR = c.nodes[1].address, TMPDIR = c.dir } })
+    local stall = ping_until(figure, function() return client:ended() end)
     assert(client:ended() == 0 and client:output():find(expected, 1, true), client:output())
     report(figure, began, ',"cpu_seconds":%.2f,"stall_ms":%.0f', cpu_seconds() - cpu, stall * 1000)
 end
@@ -126,15 +134,30 @@ local function file(name, text)
     return c.dir .. "/" .. name
 end
 
+--- Measures two dry runs, and the node's memory before them and a minute after the first. The pings go on during that
+--- minute, because the node frees its copy after the client has ended.
+local function preview()
+    local script = file("book.lua", ('assert(usher.call("book", %q, "ann", "E1"))'):format(LAST_TRIP))
+    local before = megabytes(pid_of(1))
+    run_client("dry run", "booked", "run", "--dry-run", script)
+    local began = process.now()
+    local stall = ping_until("a minute has passed", function() return process.now() > began + AFTER_PREVIEW_SECONDS end)
+    report("after the dry run", began, ',"stall_ms":%.0f,"memory_mb":%d,"before_mb":%d', stall * 1000,
+        megabytes(pid_of(1)), before)
+    run_client("next dry run", "booked", "run", "--dry-run", script)
+end
+
 local function read_everything()
-    measure("snapshot", "", "snapshot")
+    for i = 1, SNAPSHOTS do
+        c:must(1, "set", "snapshots", tostring(i)) -- An unchanged state would need no snapshot.
+        measure("snapshot", "", "snapshot")
+    end
     measure("script over all orders", tostring(orders), "run",
         file("count.lua", 'local n = 0 for _ in usher.each "orders" do n = n + 1 end print(n)'))
     measure("backup", "is complete", "backup", c.dir .. "/year.usher")
     measure("SQL query", tostring(orders * year.price), "sql", "SELECT sum(amount) FROM payments", "-w", "csv")
     measure("export", tostring(orders), "export", c.dir .. "/year.db", "--contacts", "-w", "json")
-    measure("dry run", "booked", "run", "--dry-run",
-        file("book.lua", ('assert(usher.call("book", %q, "ann", "E1"))'):format(LAST_TRIP)))
+    attempt("the dry runs", preview)
     measure("scratch", "booked", "console", "-c", "scratch", "-c", ("book %s ann E1"):format(LAST_TRIP))
     measure("policy deploy", "", "policy", "deploy", file("policy.lua", (POLICY:gsub("20", "21"))), "--yes")
 end
