@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 static _Atomic int64_t live_blocks;
 static _Atomic uint64_t alloc_count;
@@ -64,6 +65,26 @@ void mem_free(void *p)
         atomic_fetch_sub_explicit(&live_blocks, 1, memory_order_relaxed);
         free(p);
     }
+}
+
+void *mem_map(size_t bytes)
+{
+    if (is_test_failure()) {
+        return NULL;
+    }
+    void *p = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    if (p == MAP_FAILED) {
+        return NULL;
+    }
+    (void)madvise(p, bytes, MADV_HUGEPAGE);
+    atomic_fetch_add_explicit(&live_blocks, 1, memory_order_relaxed);
+    return p;
+}
+
+void mem_unmap(void *p, size_t bytes)
+{
+    atomic_fetch_sub_explicit(&live_blocks, 1, memory_order_relaxed);
+    (void)munmap(p, bytes);
 }
 
 char *mem_strndup(const char *s, size_t len)

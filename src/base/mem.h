@@ -17,6 +17,10 @@ void *mem_alloc_aligned(size_t align, size_t bytes); /* `bytes` must be a multip
 void *mem_realloc(void *p, size_t bytes);
 void mem_free(void *p);                       /* `p` may be NULL. */
 char *mem_strndup(const char *s, size_t len); /* Copies `len` bytes and appends a NUL. */
+/* Maps `bytes` of zeros, outside the heap and aligned to a page. It asks for huge pages, so the
+ * first write to each 2 MiB can take long. A mapping counts as one block for tests. */
+void *mem_map(size_t bytes);
+void mem_unmap(void *p, size_t bytes); /* `bytes` must be the size that was mapped. */
 void *mem_must_alloc(size_t bytes);
 void *mem_must_realloc(void *p, size_t bytes);
 char *mem_must_strndup(const char *s, size_t len);

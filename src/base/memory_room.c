@@ -2,7 +2,6 @@
  * a node that swaps loses its followers. */
 #include "base/memory_room.h"
 
-#include <malloc.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,10 +113,6 @@ int memory_room_reserve(uint64_t bytes, const char *what, struct error *e)
 {
     uint64_t others = atomic_fetch_add(&reserved_bytes, bytes), needed = bytes + MARGIN_BYTES;
     uint64_t room = left_of(memory_room_bytes(""), others);
-    /* The heap may still have the memory of an earlier copy. */
-    if (room < needed && malloc_trim(0) == 1) {
-        room = left_of(memory_room_bytes(""), others);
-    }
     if (room >= needed) {
         return 0;
     }

@@ -15,7 +15,7 @@ struct excerpt_filter {
     void *arg;
 };
 
-/* Like store_load_begin(), for an excerpt. The loader verifies the format and the checksums. It
+/* Like store_load_copy(), for an excerpt. The loader verifies the format and the checksums. It
  * borrows the filter. */
 struct store_loader *store_load_excerpt(const struct excerpt_filter *filter);
 /* From now on, a refund's `payment` only has to tell the order's payments apart. */

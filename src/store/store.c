@@ -2,15 +2,13 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "store/private_copy.h"
 #include "store/records/records.h"
 #include "store/undo.h"
 
-struct store *store_new(void)
+/* Prepares a store that is all zeros, apart from its slab. Frees it and returns NULL on failure. */
+static struct store *init_store(struct store *s)
 {
-    struct store *s = mem_zalloc(sizeof *s);
-    if (s == NULL) {
-        return NULL;
-    }
     s->next_serial = 1;
     event_index_init(s);
     id_index_init(s);
@@ -21,6 +19,22 @@ struct store *store_new(void)
         return NULL;
     }
     return s;
+}
+
+struct store *store_new(void)
+{
+    struct store *s = mem_zalloc(sizeof *s);
+    return s != NULL ? init_store(s) : NULL;
+}
+
+struct store *store_new_copy(void)
+{
+    struct store *s = mem_zalloc(sizeof *s);
+    if (s == NULL || !slab_use_region(&s->slab)) {
+        mem_free(s);
+        return NULL;
+    }
+    return init_store(s);
 }
 
 static void free_tree(struct store *s, struct tree_node *n,

@@ -87,7 +87,7 @@ static int build_store(void *arg)
 {
     struct state_job *s = arg;
     if (s->from.snapshot_index == 0) {
-        s->store = store_new();
+        s->store = store_new_copy();
         return s->store != NULL ? 0 : error_set(&s->error, ERR_NOMEM, "out of memory");
     }
     struct store_loader *loader =

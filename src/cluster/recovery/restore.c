@@ -18,6 +18,7 @@
 #include "cluster/recovery/first_snapshot.h"
 #include "cluster/recovery/frame_file.h"
 #include "store/excerpt.h"
+#include "store/private_copy.h"
 
 struct restore {
     struct env *env;
@@ -32,7 +33,7 @@ struct restore {
 static int load_store(struct backup_reader *r, const struct excerpt_filter *filter,
                       struct store **out, struct error *e)
 {
-    struct store_loader *loader = filter != NULL ? store_load_excerpt(filter) : store_load_begin();
+    struct store_loader *loader = filter != NULL ? store_load_excerpt(filter) : store_load_copy();
     uint8_t *piece = mem_alloc(SNAPSHOT_CHUNK_BYTES);
     size_t got = 1; /* Size of the last piece read. It is 0 at the end of the backup. */
     int rc = loader == NULL || piece == NULL ? error_set(e, ERR_NOMEM, "out of memory") : 0;

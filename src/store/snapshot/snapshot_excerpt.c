@@ -1,11 +1,12 @@
 /* Loads the items of a snapshot that a filter keeps. Orders and ledger entries wait in their
  * encoding, because the filter needs the events, which may come later. */
 #include "store/excerpt.h"
+#include "store/private_copy.h"
 #include "store/snapshot/snapshot.h"
 
 struct store_loader *store_load_excerpt(const struct excerpt_filter *filter)
 {
-    struct store_loader *l = store_load_begin();
+    struct store_loader *l = store_load_copy();
     if (l != NULL) {
         l->filter = filter;
     }

@@ -32,19 +32,25 @@ void loader_note_time(struct store_loader *l, uint64_t time_ms)
     l->latest_ms = time_ms > l->latest_ms ? time_ms : l->latest_ms;
 }
 
-struct store_loader *store_load_begin(void)
+/* Takes ownership of the empty store `s`, which is NULL if creating it has failed. */
+static struct store_loader *load_into(struct store *s)
 {
-    struct store_loader *l = mem_zalloc(sizeof *l);
-    if (l != NULL && (l->store = store_new()) == NULL) {
-        mem_free(l);
-        l = NULL;
+    struct store_loader *l = s != NULL ? mem_zalloc(sizeof *l) : NULL;
+    if (l == NULL) {
+        store_free(s);
+        return NULL;
     }
+    l->store = s;
     return l;
 }
 
+struct store_loader *store_load_begin(void) { return load_into(store_new()); }
+
+struct store_loader *store_load_copy(void) { return load_into(store_new_copy()); }
+
 struct store_loader *store_load_private_copy(void)
 {
-    struct store_loader *l = store_load_begin();
+    struct store_loader *l = store_load_copy();
     if (l != NULL) {
         l->is_private_copy = true;
     }

@@ -3,11 +3,12 @@
  *
  * A two-seat order has a budget of 230 bytes, and malloc's header and rounding would take about
  * twelve of them. Size classes go up to 512 bytes in steps of 8. Each class has a free list and the
- * unused part of its newest chunk. Larger blocks come from mem_alloc(). Chunks are freed only with
- * the store, and freed blocks are reused for objects of the same size.
+ * unused part of its newest chunk. Chunks and larger blocks come from the heap, or from the slab's
+ * region. Chunks are freed only with the store, and freed blocks are reused for objects of the same
+ * size.
  *
- * Under AddressSanitizer every block comes from mem_alloc(), so that overruns and use after free
- * are detected. */
+ * Under AddressSanitizer every block comes from mem_alloc(), also in a slab that has asked for a
+ * region, so that overruns and use after free are detected. */
 #include <string.h>
 
 #include "base/mem.h"
@@ -36,14 +37,33 @@ static size_t class_of(size_t bytes)
     return bytes == 0 ? 1 : (bytes + SLAB_STEP - 1) / SLAB_STEP;
 }
 
-/* Allocates from the heap instead of a size class, and counts the bytes in the slab's total. */
+bool slab_use_region(struct slab *m)
+{
+    if (SLAB_DIRECT) {
+        return true;
+    }
+    m->region = region_new();
+    return m->region != NULL;
+}
+
+/* Allocates a block that has no size class, and counts its bytes in the slab's total. */
 static void *alloc_direct(struct slab *m, size_t bytes)
 {
-    void *p = mem_alloc(bytes);
+    void *p = m->region != NULL ? region_alloc(m->region, bytes) : mem_alloc(bytes);
     if (p != NULL) {
         m->bytes += bytes;
     }
     return p;
+}
+
+static void free_direct(struct slab *m, void *p, size_t bytes)
+{
+    m->bytes -= bytes;
+    if (m->region != NULL) {
+        region_release(m->region, p, bytes);
+    } else {
+        mem_free(p);
+    }
 }
 
 /* Allocates a new chunk for a size class. Chunk sizes double from CHUNK_MIN to CHUNK_MAX, so a
@@ -52,21 +72,19 @@ static bool add_chunk(struct slab *m, size_t class)
 {
     size_t bytes = m->chunk[class] == 0 ? CHUNK_MIN : (size_t)m->chunk[class] * 2;
     bytes = bytes > CHUNK_MAX ? CHUNK_MAX : bytes;
-    struct slab_chunk *c = mem_alloc(bytes);
+    struct slab_chunk *c = alloc_direct(m, bytes);
     if (c == NULL) {
         return false;
     }
     c->next = m->chunks;
     c->bytes = bytes;
     m->chunks = c;
-    m->bytes += bytes;
     m->chunk[class] = (uint32_t)bytes;
     m->bump[class] = (uint8_t *)(c + 1); /* The blocks start after the chunk's header. */
     m->bump_left[class] = (uint32_t)(bytes - sizeof *c);
     return true;
 }
 
-/* Large blocks come from the heap, as do all blocks under AddressSanitizer (SLAB_DIRECT). */
 void *slab_alloc(struct slab *m, size_t bytes)
 {
     if (SLAB_DIRECT || bytes > SLAB_MAX) {
@@ -95,7 +113,10 @@ void *slab_alloc(struct slab *m, size_t bytes)
 
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes)
 {
-    ASSERT(bytes > SLAB_MAX);
+    ASSERT(bytes > SLAB_MAX && REGION_ALIGN % align == 0);
+    if (m->region != NULL) {
+        return alloc_direct(m, bytes);
+    }
     void *p = mem_alloc_aligned(align, bytes);
     m->bytes += p != NULL ? bytes : 0;
     return p;
@@ -107,8 +128,7 @@ void slab_free(struct slab *m, void *p, size_t bytes)
         return;
     }
     if (SLAB_DIRECT || bytes > SLAB_MAX) {
-        m->bytes -= bytes;
-        mem_free(p);
+        free_direct(m, p, bytes);
         return;
     }
     size_t class = class_of(bytes);
@@ -121,7 +141,9 @@ void slab_close(struct slab *m)
 {
     for (struct slab_chunk *c = m->chunks, *next; c != NULL; c = next) {
         next = c->next;
-        mem_free(c);
+        free_direct(m, c, c->bytes);
     }
     m->chunks = NULL;
+    region_free(m->region);
+    m->region = NULL;
 }

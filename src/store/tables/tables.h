@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/hash.h"
 #include "base/prefetch.h"
+#include "store/tables/region.h"
 
 /* ---- Slab allocator that tracks the store's memory use (slab.c) ---- */
 
@@ -22,14 +23,18 @@ struct slab {
     uint32_t bump_left[SLAB_MAX / SLAB_STEP + 1];
     uint32_t chunk[SLAB_MAX / SLAB_STEP + 1]; /* Size of the newest chunk of each size class. */
     void *chunks;
-    uint64_t bytes; /* Total memory obtained from the system. */
+    uint64_t bytes;        /* Total memory obtained from the system. */
+    struct region *region; /* The source of that memory, or NULL for the heap. */
 };
 
+/* Makes a slab that is still all zeros take its memory from a region instead of the heap, so that
+ * slab_close() returns the memory to the kernel. Returns false if out of memory. */
+bool slab_use_region(struct slab *m);
 /* Allocates a block, or returns NULL if out of memory. Small blocks come from per-size free lists
  * and have no header. */
 void *slab_alloc(struct slab *m, size_t bytes);
-/* Allocates an aligned block. `bytes` must exceed SLAB_MAX and be a multiple of `align`. Returns
- * NULL if out of memory. */
+/* Allocates an aligned block. `bytes` must exceed SLAB_MAX and be a multiple of `align`, which must
+ * divide REGION_ALIGN. Returns NULL if out of memory. */
 void *slab_alloc_aligned(struct slab *m, size_t align, size_t bytes);
 /* Frees a block, which may be NULL. `bytes` must be the size that it was allocated with. */
 void slab_free(struct slab *m, void *p, size_t bytes);
