@@ -127,7 +127,7 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
                           struct error *e)
 {
     struct span id = span_make(c->id, c->len);
-    uint32_t previous_slot = 0;
+    uint32_t previous_slot = 0, orders = 0;
     for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
         const struct order_record *r = record_at(s, slot);
         /* Each order (r->v) must belong to the customer, so its `customer` must point to c->id.
@@ -138,7 +138,11 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
             return fail_invariant(e, "S3", "a customer's list is broken", id);
         }
         previous_slot = slot;
-        ++*listed;
+        orders++;
+    }
+    *listed += orders;
+    if (orders != customer_ref_at(s, c->number)->orders) {
+        return fail_invariant(e, "S3", "a customer's orders are miscounted", id);
     }
     return c->last == previous_slot
                ? 0
@@ -148,25 +152,6 @@ static int check_customer(const struct store *s, const struct customer *c, uint6
 static void count_place(struct customer_use *use, const struct order *o, const struct place *p)
 {
     *(o->status == ORDER_HELD ? &use->held : &use->booked) += p->count;
-}
-
-/* Recounts the customer's held and booked tickets for one event, and compares the counts with
- * c->home_use. That event is c->home, the first event for which the customer got a ticket. */
-static int check_home_counts(const struct store *s, const struct customer *c, struct error *e)
-{
-    struct customer_use use = { 0, 0 };
-    for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
-        const struct order *o = record_at(s, slot)->v;
-        for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
-            if (o->places[i].event == c->home) {
-                count_place(&use, o, &o->places[i]);
-            }
-        }
-    }
-    return use.held == c->home_use.held && use.booked == c->home_use.booked
-               ? 0
-               : fail_invariant(e, "S3", "a customer's count differs from the orders",
-                                span_make(c->id, c->len));
 }
 
 /* Adds the tickets of `p`, one item of the order `o`, to the recomputed counters in `use`. The
@@ -189,9 +174,7 @@ static int count_in_pairs(const struct store *s, struct customer_use *use, const
 {
     const struct customer *c = customer_of(o);
     for (const struct place *p = o->places; p < o->places + o->places_count; p++) {
-        /* The customer's own record holds the counts for one event, c->home. The table s->pairs
-         * holds the customer's counts for all other events. */
-        if (p->event != c->home && !count_in_pair(s, use, o, p, c->number)) {
+        if (customer_has_pairs(s, c) && !count_in_pair(s, use, o, p, c->number)) {
             return fail_invariant(e, "S3", "a live order is not counted for its customer",
                                   order_id(o));
         }
@@ -249,11 +232,8 @@ static int check_customers(const struct store *s, struct error *e)
 {
     uint64_t listed = 0;
     for (uint32_t i = 1; i < s->customers.next; i++) {
-        const struct customer_ref *r = pool_at(&s->customers, i);
+        const struct customer_ref *r = customer_ref_at(s, i);
         int rc = r->customer != NULL ? check_customer(s, r->customer, &listed, e) : 0;
-        if (rc == 0 && r->customer != NULL) {
-            rc = check_home_counts(s, r->customer, e);
-        }
         if (rc != 0) {
             return rc;
         }

@@ -139,10 +139,16 @@ return {
         test = "test_table", case = "test_finds_elements_across_splits",
     },
     {
-        name = "home-event-moves", breaks = "a customer's seats are counted separately for each event",
+        name = "pairs-outlive-many-orders", breaks = "a customer's seats are counted once, however many orders remain",
         file = "src/store/records/orders/customers.c",
-        from = "    if (c->home == 0) {", to = "    if (c->home == 0 || c->home_use.booked == 0) {",
-        test = "test_model", case = "test_store_equals_model",
+        from = "        apply_pairs(s, c, /* add= */ false);\n", to = "",
+        test = "test_customers", case = "test_counts_follow_the_orders",
+    },
+    {
+        name = "pairs-not-reserved", breaks = "a customer's next order has the memory for all their counts",
+        file = "src/store/records/orders/customers.c",
+        from = "places += record_at(s, slot)->v->places_count;", to = "places = 1;",
+        test = "test_customers", case = "test_reserves_the_counts_of_earlier_orders",
     },
     {
         name = "newest-key-stays", breaks = "a removed key is not found",

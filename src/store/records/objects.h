@@ -33,17 +33,15 @@ struct order_record {
     uint32_t pos;
 };
 
+/* A customer's tickets in up to this many orders are added up when a request asks for them. */
+#define CUSTOMER_ORDERS_FEW 8
+
 struct customer {
     uint32_t number;
     /* The number of order versions that refer to this customer, including the versions that are
      * kept for undo. */
     uint32_t refs;
     uint32_t first, last; /* List of the customer's orders, oldest first. */
-    /* An event number, or 0. It is set when the customer first gets a ticket, and never changes.
-     * The customer's ticket counts for this event are in `home_use`. The counts for every other
-     * event are in a `struct pair`. */
-    uint32_t home;
-    struct customer_use home_use; /* Held and booked tickets at the customer's first event. */
     uint8_t len;
     char id[];
 };
@@ -51,14 +49,12 @@ struct customer {
 /* The pool element that maps a customer number to the customer. */
 struct customer_ref {
     struct customer *customer;
-    /* Low bits of the ID's hash, so lookups can skip other customers without reading them. */
-    uint32_t hash;
+    uint32_t orders; /* The length of the customer's list of orders. */
     uint32_t chain;
 };
 
 /* Counts the held and booked tickets of one customer at one event. This record is removed when both
- * counts are zero. The customer's very first event has no such record, because its counts are
- * stored in customer.home_use. */
+ * counts are zero. Only a customer with more than CUSTOMER_ORDERS_FEW orders has such records. */
 struct pair {
     uint32_t event, customer;
     uint32_t held, booked;

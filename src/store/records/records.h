@@ -55,11 +55,26 @@ static inline struct customer *customer_of(const struct order *o)
 {
     return (struct customer *)((uintptr_t)o->customer - offsetof(struct customer, id));
 }
-/* These functions add the number `places`, which may be negative, to a customer's held or booked
- * count at an event. They may need a new counter (struct pair), which the caller must have reserved
- * in s->pairs. */
-void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
-                         int64_t places);
+static inline struct customer_ref *customer_ref_at(const struct store *s, uint32_t number)
+{
+    return pool_at(&s->customers, number);
+}
+/* Returns whether s->pairs has the customer's ticket counts. */
+static inline bool customer_has_pairs(const struct store *s, const struct customer *c)
+{
+    return customer_ref_at(s, c->number)->orders > CUSTOMER_ORDERS_FEW;
+}
+/* Call the first after an order has joined the customer's list and taken its places. Call the
+ * second before an order frees its places and leaves the list. They create or remove all of the
+ * customer's pairs if customer_has_pairs() changes. */
+void customer_gained_order(struct store *s, const struct customer *c);
+void customer_loses_order(struct store *s, const struct customer *c);
+/* Returns an upper bound on the pairs that customer_gained_order() would create for the orders that
+ * the customer already has. */
+uint32_t customer_pairs_needed(const struct store *s, const struct customer *c);
+/* Adds the number `places`, which may be negative, to a customer's held or booked count at an
+ * event. It may need a new counter (struct pair), which the caller must have reserved in s->pairs.
+ */
 void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, int64_t places);
 /* Looks up the counter of a customer's held and booked tickets for an event. Returns its index in
  * s->pairs, or 0 if there is none. */

@@ -225,18 +225,12 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
     bool booked = o->status == ORDER_BOOKED;
     /* The packed state of a seat that this order has taken. */
     uint32_t word = (uint32_t)(booked ? SEAT_BOOKED : SEAT_HELD) << WORD_SHIFT | slot;
-    struct customer *customer = customer_of(o);
+    const struct customer *customer = customer_of(o);
+    bool has_pairs = customer_has_pairs(s, customer);
     struct event_object *ev = NULL;
-    /* The change in the customer's number of tickets for the event `ev`. The loop adds up the
-     * change, and applies it when it has finished with that event. */
-    int64_t event_delta = 0;
     for (uint32_t i = 0; i < o->places_count; i++) {
         const struct place *p = &o->places[i];
         if (ev == NULL || ev->pub.number != p->event) {
-            if (event_delta != 0) {
-                customer_add_places(s, customer, ev->pub.number, booked, event_delta);
-            }
-            event_delta = 0;
             ev = event_at(s, p->event);
             ASSERT(ev != NULL);
         }
@@ -248,14 +242,13 @@ void places_apply(struct store *s, uint32_t slot, const struct order *o, bool ta
             seat_set(s, ev, p->number, take ? word : 0);
         }
         int64_t count = take ? (int64_t)p->count : -(int64_t)p->count;
-        event_delta += count;
+        if (has_pairs) {
+            pair_add(s, p->event, customer->number, booked, count);
+        }
         if (p->type != 0) {
             /* Ticket types are counted in the per-customer table, under fake customer numbers. */
             pair_add(s, p->event, ticket_type_customer(p->type), booked, count);
         }
-    }
-    if (event_delta != 0) {
-        customer_add_places(s, customer, ev->pub.number, booked, event_delta);
     }
 }
 

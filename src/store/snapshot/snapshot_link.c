@@ -262,10 +262,10 @@ static void prefetch_orders(struct store_loader *l, size_t first)
         const struct order *o = l->orders[i].order;
         const struct customer *c = customer_of(o);
         store_prefetch_order(s, order_id(o), &l->ahead);
-        if (c->last != 0 && o->places_count > 0) {
+        prefetch_add(&l->ahead, customer_ref_at(s, c->number));
+        if (c->last != 0) {
             prefetch_add(&l->ahead, record_at(s, c->first));
             prefetch_add(&l->ahead, record_at(s, c->last));
-            table_prefetch(&s->pair_table, hash_mix(o->places[0].event, c->number), &l->ahead);
         }
         if (i + PREFETCHED_ORDERS < l->orders_len) {
             prefetch_add(&l->ahead, customer_of(l->orders[i + PREFETCHED_ORDERS].order));

@@ -33,6 +33,10 @@ static int setup(void **state)
 static void test_finds_damaged_orders(void **state)
 {
     struct kit *k = *state;
+    for (unsigned i = 0; i < CUSTOMER_ORDERS_FEW; i++) { /* These give Ann stored counts. */
+        const char id[] = { (char)('a' + i), 0 };
+        assert_int_equal(kit_take(k, id, "ann", "2", "FLOOR*1", 0), 0);
+    }
     struct order_record *booked = record_of(k, "booked"), *held = record_of(k, "held");
     assert_found(k, &booked->v->places[0].number, "S1", "does not refer back to its order");
     assert_found(k, &booked->v->places[0].event, "S1", "refers to a missing event");
@@ -41,6 +45,8 @@ static void test_finds_damaged_orders(void **state)
     assert_found(k, &held->customer_prev, "S3", "a customer's list is broken");
     assert_found(k, &held->event_prev, "S3", "an event's list is broken");
     assert_found(k, &booked->v->places[1].count, "S3", "count differs from the orders");
+    assert_found(k, &customer_ref_at(k->s, customer_of(booked->v)->number)->orders, "S3",
+                 "a customer's orders are miscounted");
     assert_found(k, &booked->v->price, "S6", "digest does not match");
     assert_found(k, &k->s->orders_live, "S3", "orders are miscounted");
 }

@@ -105,7 +105,7 @@ static void test_memory_per_order(void **state)
                   "event); %.1f booked, %.1f held (one); a take: %.0f to %.0f ns\n",
                   booked, held, alone, alone_held, ns[0], ns[3]);
 #ifndef __SANITIZE_ADDRESS__ /* ASan builds do not use the slab allocator. */
-    assert_true(booked <= 235.0 && held <= 245.0 && alone <= 250.0 && alone_held <= 260.0);
+    assert_true(booked <= 230.0 && held <= 240.0 && alone <= 235.0 && alone_held <= 245.0);
 #endif
 }
 

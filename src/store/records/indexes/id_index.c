@@ -19,7 +19,7 @@ static struct span event_id(const void *arg, uint32_t n, char room[SORTED_KEY_BY
 
 static const struct customer *customer_at(const struct store *s, uint32_t n)
 {
-    return ((const struct customer_ref *)pool_at(&s->customers, n))->customer;
+    return customer_ref_at(s, n)->customer;
 }
 
 static struct span customer_id(const void *arg, uint32_t n, char room[SORTED_KEY_BYTES])

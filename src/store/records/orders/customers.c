@@ -2,13 +2,13 @@
  *
  * A customer exists as long as any order version refers to it, including versions in undo records.
  *
- * A hash table maps each (event, customer) pair to the two counts, so a limit such as "six per
- * customer" needs only one lookup. An entry is removed when both counts are zero. For quotas, the
- * table also has entries for (event, ticket type) pairs.
+ * Most customers have few orders, so a limit such as "six per customer" adds up their tickets. For
+ * a customer with more orders, a hash table maps each (event, customer) pair to the two counts. An
+ * entry is removed when both counts are zero. For quotas, the table also has entries for (event,
+ * ticket type) pairs.
  *
- * Most customers attend only one event. The counts for a customer's first event (`home`) are
- * therefore stored in the customer instead of in the table. `home` never changes, so that undoing a
- * change never needs additional table entries. */
+ * Invariant: the table's entries depend only on the current orders, so undoing a change never needs
+ * more entries than the pool has had before. */
 #include <string.h>
 
 #include "store/records/records.h"
@@ -32,14 +32,18 @@ static uint32_t *pair_chain(const void *arg, uint32_t n)
     return &p->chain;
 }
 
-static struct customer_ref *ref_at(const struct store *s, uint32_t n)
+static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
+
+static uint64_t customer_hash_of(const void *arg, uint32_t n)
 {
-    return pool_at(&s->customers, n);
+    const struct customer *c = customer_ref_at(arg, n)->customer;
+    return id_hash(span_make(c->id, c->len));
 }
 
-static uint64_t customer_hash_of(const void *arg, uint32_t n) { return ref_at(arg, n)->hash; }
-
-static uint32_t *customer_chain(const void *arg, uint32_t n) { return &ref_at(arg, n)->chain; }
+static uint32_t *customer_chain(const void *arg, uint32_t n)
+{
+    return &customer_ref_at(arg, n)->chain;
+}
 
 bool customers_init(struct store *s)
 {
@@ -55,9 +59,8 @@ static struct customer *find_hashed(const struct store *s, struct span id, uint6
 {
     struct table_search q = table_search(&s->customer_table, hash);
     for (uint32_t n; (n = table_next(&q)) != 0;) {
-        const struct customer_ref *r = ref_at(s, n);
-        struct customer *c = r->customer;
-        if (r->hash == (uint32_t)hash && c->len == id.len && memcmp(c->id, id.data, id.len) == 0) {
+        struct customer *c = customer_ref_at(s, n)->customer;
+        if (c->len == id.len && memcmp(c->id, id.data, id.len) == 0) {
             return c;
         }
     }
@@ -67,8 +70,6 @@ static struct customer *find_hashed(const struct store *s, struct span id, uint6
 /* Returns the number of bytes to allocate for a customer. The struct's trailing padding is left out
  * to save memory, because there can be as many customers as orders. */
 static size_t customer_bytes(size_t id_len) { return offsetof(struct customer, id) + id_len; }
-
-static uint64_t id_hash(struct span id) { return hash64_seed(id.data, id.len, SEED_CUSTOMER); }
 
 void store_prefetch_customer(const struct store *s, struct span id, struct prefetch *list)
 {
@@ -93,14 +94,11 @@ struct customer *customer_intern(struct store *s, struct span id)
         return NULL;
     }
     c->refs = 1;
-    /* The customer has no orders yet, and no first event (`home`) with ticket counts. */
-    c->first = c->last = c->home = 0;
-    c->home_use = (struct customer_use){ 0, 0 };
+    c->first = c->last = 0;
     c->len = (uint8_t)id.len;
     memcpy(c->id, id.data, id.len);
     c->number = pool_get(&s->customers);
-    ref_at(s, c->number)->customer = c;
-    ref_at(s, c->number)->hash = (uint32_t)hash;
+    customer_ref_at(s, c->number)->customer = c;
     table_insert(&s->customer_table, hash, c->number);
     (void)sorted_insert(&s->indexes.customer_ids, c->number);
     return c;
@@ -112,7 +110,7 @@ void customer_unref(struct store *s, struct customer *c)
         return;
     }
     ASSERT(c->first == 0 && c->last == 0);
-    table_remove(&s->customer_table, ref_at(s, c->number)->hash, c->number);
+    table_remove(&s->customer_table, customer_hash_of(s, c->number), c->number);
     (void)sorted_remove(&s->indexes.customer_ids, span_make(c->id, c->len));
     pool_put(&s->customers, c->number);
     slab_free(&s->slab, c, customer_bytes(c->len));
@@ -130,9 +128,7 @@ uint32_t pair_number(const struct store *s, uint32_t event, uint32_t customer)
     return 0;
 }
 
-/* Looks up a customer's numbers of held and booked tickets at an event in s->pairs. Returns zeros
- * if there is no entry. A customer's first event never has an entry, because its counts are stored
- * in the field `home_use` of struct customer. */
+/* Returns the counts in s->pairs, or zeros if there is no entry. */
 static struct customer_use pair_use(const struct store *s, uint32_t event, uint32_t customer)
 {
     uint32_t n = pair_number(s, event, customer);
@@ -161,20 +157,43 @@ void pair_add(struct store *s, uint32_t event, uint32_t customer, bool booked, i
     }
 }
 
-/* The first event for which the customer gets tickets becomes c->home. The counts for that event
- * are stored in the customer, and the counts for other events in s->pairs. */
-void customer_add_places(struct store *s, struct customer *c, uint32_t event, bool booked,
-                         int64_t places)
+/* Adds the tickets of all the customer's live orders to s->pairs, or subtracts them. */
+static void apply_pairs(struct store *s, const struct customer *c, bool add)
 {
-    if (c->home == 0) {
-        c->home = event;
+    for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
+        const struct order *o = record_at(s, slot)->v;
+        for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
+            int64_t count = o->places[i].count;
+            pair_add(s, o->places[i].event, c->number, o->status == ORDER_BOOKED,
+                     add ? count : -count);
+        }
     }
-    if (c->home != event) {
-        pair_add(s, event, c->number, booked, places);
-        return;
+}
+
+void customer_gained_order(struct store *s, const struct customer *c)
+{
+    if (customer_ref_at(s, c->number)->orders++ == CUSTOMER_ORDERS_FEW) {
+        apply_pairs(s, c, /* add= */ true);
     }
-    uint32_t *count = booked ? &c->home_use.booked : &c->home_use.held;
-    *count = (uint32_t)((int64_t)*count + places);
+}
+
+void customer_loses_order(struct store *s, const struct customer *c)
+{
+    if (--customer_ref_at(s, c->number)->orders == CUSTOMER_ORDERS_FEW) {
+        apply_pairs(s, c, /* add= */ false);
+    }
+}
+
+uint32_t customer_pairs_needed(const struct store *s, const struct customer *c)
+{
+    if (customer_ref_at(s, c->number)->orders != CUSTOMER_ORDERS_FEW) {
+        return 0;
+    }
+    uint32_t places = 0;
+    for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
+        places += record_at(s, slot)->v->places_count;
+    }
+    return places;
 }
 
 struct customer_use store_tickets(const struct store *s, const struct event *ev, struct span type)
@@ -186,26 +205,28 @@ struct customer_use store_tickets(const struct store *s, const struct event *ev,
                         : (struct customer_use){ 0, 0 };
 }
 
-struct category_count {
+struct ticket_count {
     const struct event *ev;
-    uint32_t category;
+    int category; /* Negative for all categories. */
     struct customer_use use;
 };
 
-static bool count_category(void *arg, const struct order *o)
+static uint32_t category_of(const struct event *ev, const struct place *p)
 {
-    struct category_count *count = arg;
-    const struct event *ev = count->ev;
-    for (uint32_t i = 0; i < o->places_count; i++) {
-        const struct place *pl = &o->places[i];
-        if (pl->event != ev->number) {
+    return p->number & PLACE_AREA ? chart_area(ev->chart, p->number & ~PLACE_AREA).category
+                                  : chart_seat_category(ev->chart, p->number);
+}
+
+static bool count_tickets(void *arg, const struct order *o)
+{
+    struct ticket_count *count = arg;
+    for (uint32_t i = 0; order_live(o) && i < o->places_count; i++) {
+        const struct place *p = &o->places[i];
+        if (p->event != count->ev->number) {
             continue;
         }
-        uint32_t category = pl->number & PLACE_AREA
-                                ? chart_area(ev->chart, pl->number & ~PLACE_AREA).category
-                                : chart_seat_category(ev->chart, pl->number);
-        if (category == count->category) {
-            *(o->status == ORDER_HELD ? &count->use.held : &count->use.booked) += pl->count;
+        if (count->category < 0 || category_of(count->ev, p) == (uint32_t)count->category) {
+            *(o->status == ORDER_HELD ? &count->use.held : &count->use.booked) += p->count;
         }
     }
     return true;
@@ -214,21 +235,23 @@ static bool count_category(void *arg, const struct order *o)
 struct customer_use store_customer(const struct store *s, const struct event *ev,
                                    struct span customer, int category)
 {
-    struct customer_use use = { 0, 0 };
+    struct ticket_count count = { .ev = ev, .category = category };
     const struct customer *c = customer_find(s, customer);
     if (c == NULL) {
-        return use;
+        return count.use;
     }
-    /* c->home is the first event for which the customer got a ticket. The ticket counts for that
-     * event are in c->home_use. The counts for other events are in s->pairs. */
-    struct customer_use total =
-        c->home == ev->number ? c->home_use : pair_use(s, ev->number, c->number);
+    if (!customer_has_pairs(s, c)) {
+        for (uint32_t slot = c->first; slot != 0; slot = record_at(s, slot)->customer_next) {
+            (void)count_tickets(&count, record_at(s, slot)->v);
+        }
+        return count.use;
+    }
+    struct customer_use total = pair_use(s, ev->number, c->number);
     if (category < 0 || (total.held == 0 && total.booked == 0)) {
         return total;
     }
     /* No counts are stored per category, so add up the tickets in the customer's orders. */
-    struct category_count count = { ev, (uint32_t)category, use };
     const struct order_filter live = { .customer = customer, .event = ev, .status = -2 };
-    store_orders(s, &live, count_category, &count);
+    store_orders(s, &live, count_tickets, &count);
     return count.use;
 }

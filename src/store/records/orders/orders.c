@@ -214,11 +214,13 @@ bool order_reserve(struct store *s, const struct order *to)
     }
     /* Reserve space in up to three structures:
      * - A held or ended order goes into a heap that is sorted by time.
-     * - A held or booked order needs ticket counters from the pool s->pairs.
+     * - A held or booked order, and its customer, need ticket counters from the pool s->pairs.
      * - Each of the order's events has a list of orders. */
     struct heap *h = heap_of(s, to);
-    return (h == NULL || heap_reserve(s, h)) &&
-           (!order_live(to) || pool_reserve(&s->pairs, count_pairs(to))) && lists_reserve(s, to);
+    uint32_t pairs = customer_pairs_needed(s, customer_of(to));
+    pairs += order_live(to) ? count_pairs(to) : 0;
+    return (h == NULL || heap_reserve(s, h)) && pool_reserve(&s->pairs, pairs) &&
+           lists_reserve(s, to);
 }
 
 static bool same_places(const struct order *a, const struct order *b)
@@ -249,7 +251,11 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
     ASSERT(r->v == from);
     bool replace = from != NULL && to != NULL;
     bool update_seats = !replace || !same_status_customer_and_places(from, to);
+    bool keeps_customer = replace && from->customer == to->customer;
     if (from != NULL) {
+        if (!keeps_customer) {
+            customer_loses_order(s, customer_of(from));
+        }
         /* Holds and ended orders each have a heap. Booked orders are in neither heap. */
         if (heap_of(s, from) != NULL) {
             heap_remove(s, heap_of(s, from), slot);
@@ -289,8 +295,11 @@ void order_swap(struct store *s, uint32_t slot, struct order *from, struct order
             order_ids_link(s, slot, to, /* present= */ true);
         }
     }
-    if (replace && (from->customer != to->customer || !same_places(from, to))) {
+    if (replace && (!keeps_customer || !same_places(from, to))) {
         lists_move(s, slot, from, to);
+    }
+    if (to != NULL && !keeps_customer) {
+        customer_gained_order(s, customer_of(to));
     }
     count_order(s, from, (uint64_t)-1);
     count_order(s, to, 1);
