@@ -444,7 +444,7 @@ void store_charts_changed(struct store *s, void (*cb)(void *arg, uint32_t event,
     for (size_t i = 0; i < g->len; i++) {
         const struct undo *u = &g->records[i];
         if (u->kind == UNDO_BODY && chart_of(u->old) != chart_of(u->new)) {
-            cb(arg, u->number, ((const struct body *)u->new.p)->chart->node.key);
+            cb(arg, u->number, tree_key(&((const struct body *)u->new.p)->chart->node));
         }
     }
 }

@@ -38,7 +38,7 @@ struct store *store_new_copy(void)
 }
 
 static void free_tree(struct store *s, struct tree_node *n,
-                      void (*free_node)(struct store *, void *))
+                      void (*free_node)(struct store *, struct tree_node *))
 {
     /* This avoids recursion. If the root `n` has a left child, a right rotation makes that child
      * the root. Otherwise the root is freed, and its right child becomes the root. */
@@ -56,9 +56,12 @@ static void free_tree(struct store *s, struct tree_node *n,
     }
 }
 
-static void free_kv(struct store *s, void *n) { kv_free(s, n); }
-static void free_blob(struct store *s, void *n) { blob_free(s, n); }
-static void free_chart(struct store *s, void *n) { chart_cell_unref(s, n); }
+static void free_kv(struct store *s, struct tree_node *n) { kv_free(s, kv_of(n)); }
+static void free_blob(struct store *s, struct tree_node *n) { blob_free(s, blob_of(n)); }
+static void free_chart(struct store *s, struct tree_node *n)
+{
+    chart_cell_unref(s, chart_cell_of(n));
+}
 
 static void free_orders(struct store *s)
 {

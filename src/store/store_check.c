@@ -363,12 +363,12 @@ int check_event(const struct store *s, const struct event_object *ev, struct err
 
 /* Returns the digest contribution of a tree node. `kind` is the hash seed that identifies the
  * node's type. */
-static uint64_t hash_node(const void *n, int kind)
+static uint64_t hash_node(const struct tree_node *n, int kind)
 {
     switch (kind) {
-    case SEED_KV: return kv_hash(n);
-    case SEED_CHART: return ((const struct chart_cell *)n)->hash;
-    default: return blob_hash(n);
+    case SEED_KV: return kv_hash(kv_of(n));
+    case SEED_CHART: return chart_cell_of(n)->hash;
+    default: return blob_hash(blob_of(n));
     }
 }
 
@@ -379,7 +379,7 @@ static uint64_t sum_tree(const struct tree_node *root, int kind)
     uint64_t sum = 0;
     struct tree_node *tree = (struct tree_node *)(uintptr_t)root; /* Casts away const. */
     for (const struct tree_node *n = tree_after(tree, SPAN_EMPTY, /* equal= */ true); n != NULL;
-         n = tree_after(tree, n->key, /* equal= */ false)) {
+         n = tree_after(tree, tree_key(n), /* equal= */ false)) {
         sum += hash_node(n, kind);
     }
     return sum;

@@ -190,7 +190,7 @@ int do_record_set(struct store *s, const struct effect *f, struct error *e)
         rc = error_set(e, ERR_TOOBIG, "the record has %zu bytes, but the limit is %d", f->text.len,
                        RECORD_BYTES_MAX);
     }
-    struct blob_object *old = (struct blob_object *)(void *)tree_find(s->blobs, f->id);
+    struct blob_object *old = blob_of(tree_find(s->blobs, f->id));
     if (rc == 0 && old == NULL && f->text.len > 0 && s->blobs_total >= RECORDS_MAX) {
         rc = error_set(e, ERR_LIMIT, "cannot store more than %d cluster records", RECORDS_MAX);
     }

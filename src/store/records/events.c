@@ -82,7 +82,7 @@ static bool grow_event_array(struct store *s, uint32_t number)
 
 struct chart_cell *chart_cell_find(const struct store *s, struct span id)
 {
-    return (struct chart_cell *)(void *)tree_find(s->charts, id);
+    return chart_cell_of(tree_find(s->charts, id));
 }
 
 struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart *chart)
@@ -92,8 +92,7 @@ struct chart_cell *chart_cell_make(struct store *s, struct span id, struct chart
         return NULL;
     }
     memset(c, 0, sizeof *c);
-    memcpy(c->id, id.data, id.len);
-    c->node.key = span_make(c->id, id.len);
+    tree_node_init(&c->node, id);
     c->chart = chart;
     c->refs = 1;
     struct span bytes = chart_encoded(chart);
@@ -120,7 +119,7 @@ void chart_cell_unref(struct store *s, struct chart_cell *c)
     if (c != NULL && --c->refs == 0) {
         s->slab.bytes -= chart_bytes(c->chart); /* The store's memory total includes charts. */
         chart_free(c->chart);
-        slab_free(&s->slab, c, sizeof *c + c->node.key.len);
+        slab_free(&s->slab, c, sizeof *c + c->node.key_len);
     }
 }
 
@@ -198,7 +197,7 @@ static void publish_body(struct event_object *ev)
     const struct body *b = ev->body;
     ev->pub.open = b->open;
     ev->pub.chart = b->chart->chart;
-    ev->pub.chart_id = b->chart->node.key;
+    ev->pub.chart_id = tree_key(&b->chart->node);
     ev->pub.attributes = span_make(b->text, b->attributes_len);
     ev->pub.ruleset = span_make(b->text + b->attributes_len, b->ruleset_len);
     ev->pub.currency = span_make(ev->pub.ruleset.data + b->ruleset_len, b->currency_len);
@@ -396,7 +395,7 @@ void store_charts(const struct store *s, struct span after, bool (*cb)(void *arg
                   void *arg)
 {
     const struct tree_node *at = tree_after(s->charts, after, /* equal= */ false);
-    while (at != NULL && cb(arg, at->key)) {
-        at = tree_after(s->charts, at->key, /* equal= */ false);
+    while (at != NULL && cb(arg, tree_key(at))) {
+        at = tree_after(s->charts, tree_key(at), /* equal= */ false);
     }
 }

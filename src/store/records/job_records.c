@@ -230,13 +230,12 @@ bool job_queue_read(struct reader *r, struct job_queue *q)
 static bool entry_after(const struct store *s, struct span prefix, struct span after,
                         struct kv *out)
 {
-    const struct kv_node *n =
-        (const struct kv_node *)(const void *)tree_after(s->kv, after, /* equal= */ false);
-    if (n == NULL || n->node.key.len < prefix.len ||
-        memcmp(n->node.key.data, prefix.data, prefix.len) != 0) {
+    const struct kv_node *n = kv_of(tree_after(s->kv, after, /* equal= */ false));
+    if (n == NULL || n->node.key_len < prefix.len ||
+        memcmp(n->text, prefix.data, prefix.len) != 0) {
         return false;
     }
-    *out = (struct kv){ n->node.key, { n->text + n->node.key.len, n->value_len } };
+    *out = (struct kv){ tree_key(&n->node), { n->text + n->node.key_len, n->value_len } };
     return true;
 }
 
@@ -303,7 +302,7 @@ static bool find_in_state(const struct store *s, const struct job_queue *q, enum
         return false;
     }
     /* n->text holds the key, followed by the value. */
-    const struct kv entry = { n->node.key, { n->text + n->node.key.len, n->value_len } };
+    const struct kv entry = { tree_key(&n->node), { n->text + n->node.key_len, n->value_len } };
     return read_job(q, state, &entry, out);
 }
 

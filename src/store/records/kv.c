@@ -5,9 +5,11 @@
 
 #include "store/records/records.h"
 
+_Static_assert(KV_KEY_BYTES_MAX < 1 << TREE_KEY_BITS, "a key must fit into a tree node");
+
 static size_t node_bytes(const struct kv_node *n)
 {
-    return sizeof *n + n->node.key.len + n->value_len;
+    return sizeof *n + n->node.key_len + n->value_len;
 }
 
 struct kv_node *kv_make(struct store *s, struct span key, struct span value)
@@ -20,17 +22,16 @@ struct kv_node *kv_make(struct store *s, struct span key, struct span value)
         return NULL;
     }
     memset(n, 0, sizeof *n);
-    memcpy(n->text, key.data, key.len);
+    tree_node_init(&n->node, key);
     memcpy(n->text + key.len, value.data, value.len);
-    n->node.key = span_make(n->text, key.len);
     n->value_len = (uint32_t)value.len;
     return n;
 }
 
 uint64_t kv_hash(const struct kv_node *n)
 {
-    uint64_t h = hash64_seed(n->text, n->node.key.len + n->value_len, SEED_KV);
-    return hash_mix(h, n->node.key.len);
+    uint64_t h = hash64_seed(n->text, n->node.key_len + n->value_len, SEED_KV);
+    return hash_mix(h, n->node.key_len);
 }
 
 /* A key's first bytes, its stem, tell its kind. Each request looks for several kinds of which most
@@ -51,11 +52,11 @@ static bool may_have_prefix(const struct store *s, struct span prefix)
 
 void kv_link(struct store *s, struct kv_node *n, bool present)
 {
-    if (n->node.key.len >= STEM_BYTES) {
-        uint32_t *count = &s->kv_by_stem[stem_slot(n->node.key)];
+    if (n->node.key_len >= STEM_BYTES) {
+        uint32_t *count = &s->kv_by_stem[stem_slot(tree_key(&n->node))];
         *count = present ? *count + 1 : *count - 1;
     }
-    if (may_have_subject(n->node.key)) {
+    if (may_have_subject(tree_key(&n->node))) {
         key_index_link(s, n, present);
     }
     s->kv_newest = present ? n : NULL; /* Lookups use this pointer as a cache. */
@@ -70,7 +71,7 @@ void kv_link(struct store *s, struct kv_node *n, bool present)
 
 void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
 {
-    if (may_have_subject(to->node.key)) {
+    if (may_have_subject(tree_key(&to->node))) {
         key_index_link(s, from, /* present= */ false);
         key_index_link(s, to, /* present= */ true);
     }
@@ -80,7 +81,7 @@ void kv_replace(struct store *s, struct kv_node *from, struct kv_node *to)
 
 void kv_patch(struct store *s, struct kv_node *n, uint32_t offset, uint64_t mask)
 {
-    char *at = n->text + n->node.key.len + offset;
+    char *at = n->text + n->node.key_len + offset;
     uint64_t word;
     s->sum -= kv_hash(n);
     memcpy(&word, at, sizeof word);
@@ -100,16 +101,16 @@ void kv_free(struct store *s, struct kv_node *n)
 /* Returns a node's value, which is stored directly after its key. */
 static struct span value_of(const struct kv_node *n)
 {
-    return span_make(n->text + n->node.key.len, n->value_len);
+    return span_make(n->text + n->node.key_len, n->value_len);
 }
 
 struct kv_node *kv_find(const struct store *s, struct span key)
 {
     /* Try the most recently set key first, because a value that was just set is often read next. */
-    if (s->kv_newest != NULL && span_eq(s->kv_newest->node.key, key)) {
+    if (s->kv_newest != NULL && span_eq(tree_key(&s->kv_newest->node), key)) {
         return (struct kv_node *)(uintptr_t)s->kv_newest;
     }
-    return may_have_prefix(s, key) ? (struct kv_node *)(void *)tree_find(s->kv, key) : NULL;
+    return may_have_prefix(s, key) ? kv_of(tree_find(s->kv, key)) : NULL;
 }
 
 bool store_kv(const struct store *s, struct span key, struct span *value)
@@ -137,13 +138,13 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
     bool from_prefix = after.len == 0 || span_compare(after, prefix) < 0;
     const struct tree_node *at = from_prefix ? tree_after(s->kv, prefix, /* equal= */ true)
                                              : tree_after(s->kv, after, /* equal= */ false);
-    while (at != NULL && at->key.len >= prefix.len &&
-           (prefix.len == 0 || memcmp(at->key.data, prefix.data, prefix.len) == 0)) {
-        struct kv kv = { at->key, value_of((const struct kv_node *)(const void *)at) };
+    while (at != NULL && at->key_len >= prefix.len &&
+           (prefix.len == 0 || memcmp(tree_key(at).data, prefix.data, prefix.len) == 0)) {
+        struct kv kv = { tree_key(at), value_of(kv_of(at)) };
         if (!cb(arg, &kv)) {
             return;
         }
-        at = tree_after(s->kv, at->key, /* equal= */ false);
+        at = tree_after(s->kv, tree_key(at), /* equal= */ false);
     }
 }
 
@@ -154,7 +155,7 @@ struct span store_key_at(const struct store *s, struct span prefix, uint64_t pos
     }
     const struct tree_node *n = position == 0 ? tree_after(s->kv, prefix, /* equal= */ true)
                                               : tree_skip(s->kv, prefix, position);
-    bool found = n != NULL && n->key.len >= prefix.len &&
-                 span_eq(span_make(n->key.data, prefix.len), prefix);
-    return found ? n->key : SPAN_EMPTY;
+    bool found = n != NULL && n->key_len >= prefix.len &&
+                 span_eq(span_make(tree_key(n).data, prefix.len), prefix);
+    return found ? tree_key(n) : SPAN_EMPTY;
 }

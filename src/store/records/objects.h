@@ -62,15 +62,19 @@ struct pair {
 };
 
 struct chart_cell {
-    struct tree_node node; /* Node in store.charts, keyed by chart ID. */
     struct chart *chart;
     uint64_t hash; /* Hash of the ID and the content. */
     /* The number of references, which come from store.charts, undo records, event settings and a
      * snapshot in progress. */
     uint32_t refs;
-    uint32_t used; /* Number of events that currently use the chart. */
+    uint32_t used;         /* Number of events that currently use the chart. */
+    struct tree_node node; /* Node in store.charts, keyed by chart ID. */
     char id[];
 };
+static inline struct chart_cell *chart_cell_of(const struct tree_node *n)
+{
+    return tree_owner(n, offsetof(struct chart_cell, node));
+}
 
 /* One version of an event's settings and seat states. A new version shares the seat and area arrays
  * of the previous one, unless the chart changed. */
@@ -112,13 +116,17 @@ struct event_object {
 };
 
 struct kv_node {
-    struct tree_node node; /* Node in store.kv. */
     /* Snapshots are numbered. The snapshot with this number must skip this node: either it has
      * already written the node, or the node was created after that snapshot began. */
     uint32_t epoch;
     uint32_t value_len;
-    char text[]; /* The key, followed by the value. */
+    struct tree_node node; /* Node in store.kv. */
+    char text[];           /* The key, followed by the value. */
 };
+static inline struct kv_node *kv_of(const struct tree_node *n)
+{
+    return tree_owner(n, offsetof(struct kv_node, node));
+}
 
 /* The stored outcome of a request. Entries have a fixed size and are kept in a ring of pages,
  * oldest first. */
@@ -160,10 +168,14 @@ struct policy_object {
 };
 
 struct blob_object { /* A cluster record. */
-    struct tree_node node;
     uint32_t len;
+    struct tree_node node;
     char text[]; /* The name, followed by the value. */
 };
+static inline struct blob_object *blob_of(const struct tree_node *n)
+{
+    return tree_owner(n, offsetof(struct blob_object, node));
+}
 
 /* An entry in a heap of orders sorted by time (order_times.c). */
 struct heap_entry {

@@ -86,16 +86,15 @@ struct blob_object *blob_make(struct store *s, struct span name, struct span byt
         return NULL;
     }
     memset(b, 0, sizeof *b);
-    memcpy(b->text, name.data, name.len);
+    tree_node_init(&b->node, name);
     memcpy(b->text + name.len, bytes.data, bytes.len);
-    b->node.key = span_make(b->text, name.len);
     b->len = (uint32_t)bytes.len;
     return b;
 }
 
 uint64_t blob_hash(const struct blob_object *b)
 {
-    return hash_mix(hash64_seed(b->text, b->node.key.len + b->len, SEED_RECORD), b->len);
+    return hash_mix(hash64_seed(b->text, b->node.key_len + b->len, SEED_RECORD), b->len);
 }
 
 void blob_link(struct store *s, struct blob_object *b, bool present)
@@ -114,14 +113,13 @@ void blob_link(struct store *s, struct blob_object *b, bool present)
 void blob_free(struct store *s, struct blob_object *b)
 {
     if (b != NULL) {
-        slab_free(&s->slab, b, sizeof *b + b->node.key.len + b->len);
+        slab_free(&s->slab, b, sizeof *b + b->node.key_len + b->len);
     }
 }
 
 struct span store_record(const struct store *s, struct span name)
 {
-    const struct blob_object *b =
-        (const struct blob_object *)(const void *)tree_find(s->blobs, name);
+    const struct blob_object *b = blob_of(tree_find(s->blobs, name));
     return b != NULL ? span_make(b->text + name.len, b->len) : SPAN_EMPTY;
 }
 

@@ -38,17 +38,17 @@ void item_put_name(struct buf *out, const struct name *n)
 void item_put_record(struct buf *out, const struct blob_object *b)
 {
     buf_put_u8(out, ITEM_RECORD);
-    buf_put_span(out, b->node.key);
+    buf_put_span(out, tree_key(&b->node));
     /* `text` holds the name followed by the value. */
-    buf_put_bytes(out, b->text + b->node.key.len, b->len);
+    buf_put_bytes(out, b->text + b->node.key_len, b->len);
 }
 
 void item_put_kv(struct buf *out, const struct kv_node *n)
 {
     buf_put_u8(out, ITEM_KV);
-    buf_put_span(out, n->node.key);
+    buf_put_span(out, tree_key(&n->node));
     /* `text` holds the key followed by the value. */
-    buf_put_bytes(out, n->text + n->node.key.len, n->value_len);
+    buf_put_bytes(out, n->text + n->node.key_len, n->value_len);
 }
 
 /* ---- Events ---- */

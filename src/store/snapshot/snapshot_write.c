@@ -236,9 +236,9 @@ static bool reference_shared_objects(struct snapshot *n)
     }
     memset(n->written, 0, sizeof(uint64_t) * words);
     for (struct tree_node *c = tree_after(s->charts, SPAN_EMPTY, /* equal= */ true); c != NULL;
-         c = tree_after(s->charts, c->key, /* equal= */ false)) {
-        n->charts[n->charts_len++] = (struct chart_cell *)(void *)c;
-        ((struct chart_cell *)(void *)c)->refs++;
+         c = tree_after(s->charts, tree_key(c), /* equal= */ false)) {
+        n->charts[n->charts_len++] = chart_cell_of(c);
+        chart_cell_of(c)->refs++;
     }
     n->policies_len = s->policies_len;
     for (uint32_t i = 0; i < s->policies_len; i++) {
@@ -263,8 +263,8 @@ static void write_in_flight_objects(struct store *s)
 static void write_records(struct snapshot *n)
 {
     for (struct tree_node *b = tree_after(n->store->blobs, SPAN_EMPTY, /* equal= */ true);
-         b != NULL; b = tree_after(n->store->blobs, b->key, /* equal= */ false)) {
-        item_put_record(&n->items, (struct blob_object *)(void *)b);
+         b != NULL; b = tree_after(n->store->blobs, tree_key(b), /* equal= */ false)) {
+        item_put_record(&n->items, blob_of(b));
         item_done(n, ITEM_RECORD);
     }
 }
@@ -401,7 +401,7 @@ static void step_charts(struct snapshot *n)
         struct buf head = BUF_INIT;
         buf_put_u8(&head, ITEM_CHART);
         buf_put_u64(&head, bytes.len);
-        buf_put_span(&head, c->node.key);
+        buf_put_span(&head, tree_key(&c->node));
         open_blob(n, &head);
     }
     if (step_blob(n, bytes)) {
@@ -490,11 +490,11 @@ static void step_kv(struct snapshot *n)
             n->phase++;
             return;
         }
-        memcpy(n->key, at->key.data, at->key.len);
-        n->key_len = at->key.len;
+        memcpy(n->key, tree_key(at).data, at->key_len);
+        n->key_len = at->key_len;
         /* Reuse the function that saves an entry before a change. The function writes the entry,
          * unless the entry is already written or is newer than the snapshot. */
-        snapshot_before_kv(n->store, (struct kv_node *)(void *)at, NULL);
+        snapshot_before_kv(n->store, kv_of(at), NULL);
     }
 }
 

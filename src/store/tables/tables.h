@@ -125,13 +125,29 @@ void table_remove(struct table *t, uint64_t hash, uint32_t n);
 
 /* ---- Search tree (treap) with keys in bytewise order (tree.c) ---- */
 
+#define TREE_KEY_BITS  10
+#define TREE_RANK_BITS (32 - TREE_KEY_BITS)
+
+/* The node's key follows it directly, so an object has the node as its last member before the text
+ * of its key. */
 struct tree_node {
     struct tree_node *left, *right;
-    uint32_t rank;
-    uint32_t size;   /* The number of nodes in this subtree. */
-    struct span key; /* Points into the object that contains the node. */
+    uint32_t size; /* The number of nodes in this subtree. */
+    uint32_t rank : TREE_RANK_BITS;
+    uint32_t key_len : TREE_KEY_BITS;
 };
 
+static inline struct span tree_key(const struct tree_node *n)
+{
+    return span_make((const char *)(n + 1), n->key_len);
+}
+/* Returns the object that has the node `n` at `offset`, or NULL if `n` is NULL. */
+static inline void *tree_owner(const struct tree_node *n, size_t offset)
+{
+    return n != NULL ? (void *)((uintptr_t)n - offset) : NULL;
+}
+/* Prepares a node, and copies its key behind it. The key's length must fit into TREE_KEY_BITS. */
+void tree_node_init(struct tree_node *n, struct span key);
 /* Inserts a node, whose key must not be in the tree yet. */
 void tree_insert(struct tree_node **root, struct tree_node *n);
 /* Unlinks a node, which must be in the tree, without freeing it. */

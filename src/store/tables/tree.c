@@ -46,6 +46,14 @@ int span_compare(struct span a, struct span b)
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }
 
+void tree_node_init(struct tree_node *n, struct span key)
+{
+    const uint32_t len_max = (1u << TREE_KEY_BITS) - 1;
+    ASSERT(key.len <= len_max);
+    *n = (struct tree_node){ .key_len = key.len & len_max };
+    memcpy(n + 1, key.data, key.len);
+}
+
 /* Splits the tree `t` in two. *below receives the nodes whose keys are less than `key`, and *above
  * those whose keys are greater. `key` must not be in `t`. */
 static void split_tree(struct tree_node *t, struct span key, struct tree_node **below,
@@ -54,7 +62,7 @@ static void split_tree(struct tree_node *t, struct span key, struct tree_node **
     /* `below` and `above` each point to the child pointer at which the next node of that output
      * tree will be attached. */
     while (t != NULL) {
-        if (span_compare(t->key, key) < 0) {
+        if (span_compare(tree_key(t), key) < 0) {
             *below = t;
             below = &t->right;
             t = t->right;
@@ -93,14 +101,15 @@ static uint32_t recount_edge(struct tree_node *t, bool right)
  * child. */
 void tree_insert(struct tree_node **root, struct tree_node *n)
 {
-    n->rank = (uint32_t)(hash64(n->key.data, n->key.len) >> 32);
+    uint64_t hash = hash64(tree_key(n).data, n->key_len);
+    n->rank = hash & ((1u << TREE_RANK_BITS) - 1);
     while (*root != NULL && (*root)->rank >= n->rank) {
         (*root)->size++;
-        root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
+        root = span_compare(tree_key(*root), tree_key(n)) < 0 ? &(*root)->right : &(*root)->left;
     }
     struct tree_node *t = *root;
     *root = n;
-    split_tree(t, n->key, &n->left, &n->right);
+    split_tree(t, tree_key(n), &n->left, &n->right);
     /* The split invalidated the sizes on the rightmost path of the left subtree, and on the
      * leftmost path of the right subtree. */
     n->size =
@@ -112,7 +121,7 @@ void tree_remove(struct tree_node **root, struct tree_node *n)
     while (*root != n) {
         ASSERT(*root != NULL);
         (*root)->size--;
-        root = span_compare((*root)->key, n->key) < 0 ? &(*root)->right : &(*root)->left;
+        root = span_compare(tree_key(*root), tree_key(n)) < 0 ? &(*root)->right : &(*root)->left;
     }
     /* Replace the node by merging its two subtrees. Each step puts the root with the higher rank
      * on top, and adds the size of the other subtree to that root's size. */
@@ -138,13 +147,9 @@ void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_n
 {
     while (*root != from) {
         ASSERT(*root != NULL);
-        root = span_compare((*root)->key, from->key) < 0 ? &(*root)->right : &(*root)->left;
+        root = span_compare(tree_key(*root), tree_key(from)) < 0 ? &(*root)->right : &(*root)->left;
     }
-    *to = (struct tree_node){ .left = from->left,
-                              .right = from->right,
-                              .rank = from->rank,
-                              .size = from->size,
-                              .key = to->key };
+    *to = *from;
     *root = to;
     from->left = from->right = NULL;
 }
@@ -152,7 +157,7 @@ void tree_replace(struct tree_node **root, struct tree_node *from, struct tree_n
 struct tree_node *tree_find(struct tree_node *root, struct span key)
 {
     while (root != NULL) {
-        int c = span_compare(root->key, key);
+        int c = span_compare(tree_key(root), key);
         if (c == 0) {
             return root;
         }
@@ -181,7 +186,7 @@ void tree_prefetch(const struct tree_node *root, const struct span *keys, size_t
         size_t kept = 0;
         for (size_t i = 0; i < count; i++) {
             const struct tree_node *at = paths[i].at;
-            int c = span_compare(at->key, paths[i].key);
+            int c = span_compare(tree_key(at), paths[i].key);
             /* Select the child by index, because the CPU could not predict an `if`. */
             const struct tree_node *const children[] = { at->left, at->right };
             at = children[c < 0];
@@ -203,7 +208,7 @@ struct tree_node *tree_after(struct tree_node *root, struct span after, bool equ
     work_done += WORK_PER_RECORD;
     struct tree_node *best = NULL;
     while (root != NULL) {
-        int c = span_compare(root->key, after);
+        int c = span_compare(tree_key(root), after);
         if (c > 0 || (equal && c == 0)) {
             best = root;
             root = root->left;
@@ -220,7 +225,7 @@ struct tree_node *tree_skip(struct tree_node *root, struct span from, uint64_t s
      * `from`. This loop counts those keys. */
     uint64_t position = skip;
     for (const struct tree_node *t = root; t != NULL;) {
-        bool before = span_compare(t->key, from) < 0;
+        bool before = span_compare(tree_key(t), from) < 0;
         position += before ? 1 + size_of(t->left) : 0;
         t = before ? t->right : t->left;
     }

@@ -12,6 +12,11 @@
 #define KEYS          400
 #define KEY_BYTES_MAX 26
 
+struct item {
+    struct tree_node node;
+    char key[KEY_BYTES_MAX];
+};
+
 static char texts[KEYS][KEY_BYTES_MAX];
 
 /* Returns test key n. The keys have all lengths, share most of their bytes, and include bytes above
@@ -45,7 +50,7 @@ static void test_order_is_bytewise(void **state)
 static void test_prefetch_changes_nothing(void **state)
 {
     (void)state;
-    static struct tree_node nodes[KEYS], before[KEYS];
+    static struct item nodes[KEYS], before[KEYS];
     struct span keys[KEYS];
     struct tree_node *root = NULL;
     for (uint32_t n = 0; n < KEYS; n++) {
@@ -56,9 +61,9 @@ static void test_prefetch_changes_nothing(void **state)
         tree_prefetch(root, keys + (n < 8 ? 0 : n - 8), (n + 2) % (TREE_PREFETCH_MAX + 1));
         assert_memory_equal(before, nodes, sizeof nodes);
         if (tree_find(root, keys[n]) == NULL) {
-            nodes[n].key = keys[n];
-            tree_insert(&root, &nodes[n]);
-            assert_ptr_equal(tree_find(root, keys[n]), &nodes[n]);
+            tree_node_init(&nodes[n].node, keys[n]);
+            tree_insert(&root, &nodes[n].node);
+            assert_ptr_equal(tree_find(root, keys[n]), &nodes[n].node);
         }
     }
 }
@@ -67,7 +72,7 @@ static void test_prefetch_changes_nothing(void **state)
 static void test_skip_agrees_with_single_steps(void **state)
 {
     (void)state;
-    static struct tree_node nodes[KEYS];
+    static struct item nodes[KEYS];
     struct tree_node *root = NULL;
     for (uint32_t step = 0; step < 3000; step++) {
         uint32_t n = (uint32_t)(hash_mix(step, 1) % KEYS);
@@ -75,13 +80,13 @@ static void test_skip_agrees_with_single_steps(void **state)
         if (present != NULL) {
             tree_remove(&root, present);
         } else {
-            nodes[n].key = make_key(n);
-            tree_insert(&root, &nodes[n]);
+            tree_node_init(&nodes[n].node, make_key(n));
+            tree_insert(&root, &nodes[n].node);
         }
         struct span from = make_key(step % KEYS);
         uint64_t skip = 0;
         for (const struct tree_node *at = tree_after(root, from, true); at != NULL;
-             at = tree_after(root, at->key, false)) {
+             at = tree_after(root, tree_key(at), false)) {
             assert_ptr_equal(tree_skip(root, from, skip++), at);
         }
         assert_null(tree_skip(root, from, skip));

@@ -161,7 +161,7 @@ bool event_terms_make(struct store *s, struct body *b)
 
     uint32_t count = 0;
     bool ok = add_term(s, b, TERM_OF_ALL, &count) &&
-              add_term(s, b, term_hash(SEED_CHART, b->chart->node.key), &count);
+              add_term(s, b, term_hash(SEED_CHART, tree_key(&b->chart->node)), &count);
     struct json_scan scan;
     struct member_value value;
     json_scan_init(&scan, attributes);

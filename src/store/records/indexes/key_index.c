@@ -77,7 +77,7 @@ static struct span last_part(struct span key)
 /* Returns the text that begins with the key's subject, or an empty span if it has none. */
 static struct span from_subject(const struct kv_node *n)
 {
-    struct span key = n->node.key, text, mark;
+    struct span key = tree_key(&n->node), text, mark;
     if (key.data[0] == '\1') {
         return last_part(key);
     }
@@ -102,7 +102,7 @@ void key_index_link(struct store *s, const struct kv_node *n, bool present)
     if (subject.len == 0) {
         return;
     }
-    struct indexed_key entry = { subject_hash(subject), hash64(n->text, n->node.key.len), n };
+    struct indexed_key entry = { subject_hash(subject), hash64(n->text, n->node.key_len), n };
     if (present) {
         uint32_t number = pool_get(&x->indexed_keys);
         *entry_at(s, number) = entry;
@@ -121,7 +121,7 @@ void store_keys_about(const struct store *s, struct span prefix, struct span sub
     uint64_t hash = subject_hash(subject);
     uint32_t n = sorted_seek(set, span_make((const char *)&hash, sizeof hash), SEEK_FROM);
     while (n != 0 && entry_at(s, n)->subject_hash == hash) {
-        struct span key = entry_at(s, n)->node->node.key;
+        struct span key = tree_key(&entry_at(s, n)->node->node);
         if (has_prefix(key, prefix) && !cb(arg, key)) {
             return;
         }
