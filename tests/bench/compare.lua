@@ -1,9 +1,11 @@
 --- Compares two Usher binaries by alternating the same load between them, which works on a busy machine.
 ---
----     lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] [--case CLIENTSxPIPELINE]...
+---     lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] [--policy] [--batch N]
+---         [--case CLIENTSxPIPELINE]...
 ---
 --- Each binary runs a cluster of three nodes. The main result is the ratio of CPU time per booking within a round,
---- because other load affects that less than the rate. With --pin, the leader's event loop gets its own core.
+--- because other load affects that less than the rate. With --pin, the leader's event loop gets its own core. With
+--- --policy, the clusters have the policy of policies.lua. --batch puts N bookings into each request.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
@@ -11,7 +13,7 @@ local json = require "cjson"
 local uv = require "luv"
 local node_cpu = require "tests.bench.node_cpu"
 
-local options = { rounds = 7, seconds = 2 }
+local options = { rounds = 7, seconds = 2, batch = 1 }
 local programs, cases = {}, {}
 do
     local i = 1
@@ -19,8 +21,8 @@ do
         local name, value = arg[i]:match("^%-%-(%a+)$"), arg[i + 1]
         if name == "case" and value and value:match("^%d+x%d+$") then
             cases[#cases + 1] = value
-        elseif name == "pin" then
-            options.pin = true
+        elseif name == "pin" or name == "policy" then
+            options[name] = true
             i = i - 1
         elseif options[name] and tonumber(value) then
             options[name] = tonumber(value)
@@ -35,7 +37,7 @@ do
     end
     if #programs ~= 2 then
         io.stderr:write("usage: lua5.4 tests/bench/compare.lua OLD NEW [--rounds N] [--seconds N] [--pin] ",
-            "[--case 8x64]...\n")
+            "[--policy] [--batch N] [--case 8x64]...\n")
         os.exit(2)
     end
 end
@@ -53,8 +55,8 @@ local function load_once(c, program, case)
     local leader = c:leader()
     local loop = node_cpu.loop_seconds(c, leader)
     local status, out, err = process.run({ program, "bench", "--at", c:addresses(), "--clients", clients,
-        "--pipeline", pipeline, "--seconds", tostring(options.seconds), "--requests", "1000000", "--json", "--keep" },
-        { seconds = 120 })
+        "--pipeline", pipeline, "--batch", tostring(options.batch), "--seconds", tostring(options.seconds),
+        "--requests", "1000000", "--json", "--keep" }, { seconds = 120 })
     if status ~= 0 then error(out .. err) end
     local own_after, kernel_after = node_cpu.seconds(c)
     local r = json.decode(out)
@@ -76,10 +78,13 @@ if options.pin then pin(uv.os_getpid(), "1-" .. #uv.cpu_info() - 1) end
 for i, program in ipairs(programs) do
     cluster.usher = program
     clusters[i] = cluster.new()
+    if options.policy then
+        clusters[i]:must(clusters[i]:leader(), "deploy-policy", require "tests.bench.policies".SOURCE)
+    end
     if options.pin then pin(clusters[i].nodes[clusters[i]:leader()].process.pid, "0") end
 end
 for _, case in ipairs(cases) do
-    local cpu, rate, p99, parts = {}, {}, {}, { {}, {}, {}, {}, {}, {} }
+    local cpu, loop, rate, p99, parts = {}, {}, {}, {}, { {}, {}, {}, {}, {}, {} }
     for _ = 1, 2 do load_once(clusters[1], programs[1], case); load_once(clusters[2], programs[2], case) end
     for round = 1, options.rounds do
         local r = {}
@@ -88,6 +93,7 @@ for _, case in ipairs(cases) do
             r[i] = load_once(clusters[i], programs[i], case)
         end
         cpu[round] = (r[2].own + r[2].kernel) / (r[1].own + r[1].kernel)
+        loop[round] = r[2].loop / r[1].loop
         rate[round] = r[2].rate / r[1].rate
         p99[round] = r[2].p99 / r[1].p99
         for k, value in ipairs { r[1].own, r[1].kernel, r[2].own, r[2].kernel, r[1].loop, r[2].loop } do
@@ -97,6 +103,7 @@ for _, case in ipairs(cases) do
     print(("%-7s new / old: CPU a booking %s, rate %s, p99 %s"):format(case, spread(cpu), spread(rate), spread(p99)))
     print(("        CPU a booking: old %.1f us + %.1f in the kernel, new %.1f + %.1f"):format(
         (middle(parts[1])), (middle(parts[2])), (middle(parts[3])), (middle(parts[4]))))
-    print(("        of it the leader's loop: old %.1f us, new %.1f"):format((middle(parts[5])), (middle(parts[6]))))
+    print(("        of it the leader's loop: old %.1f us, new %.1f, new / old %s"):format((middle(parts[5])),
+        (middle(parts[6])), spread(loop)))
 end
 for _, c in ipairs(clusters) do c:close() end

@@ -38,6 +38,16 @@ function M.usher(name, c, case, seconds)
     end)
 end
 
+--- Sends PING to the leader of `c` in place of a load's bookings, and records the results under `name`.
+---@param name string
+---@param case LoadCase
+---@param seconds integer
+function M.ping(name, c, case, seconds)
+    local _, _, clients, pipeline, batch = table.unpack(case)
+    results.lines_of({ (cluster.usher:gsub("usher$", "bench_ping")), c.nodes[c:leader()].address, tostring(clients),
+        tostring(pipeline), tostring(batch or 1), tostring(seconds) }, function(r) results.record_load(name, r) end)
+end
+
 --- Runs a load against a new Redis, and against a new Valkey if there is one. It records the results under names such
 --- as "Redis alone, NAME". A pipeline takes the place of BATCH.
 ---@param name string

@@ -1,6 +1,6 @@
 --- Measures bookings under a realistic policy, which has a limit per customer, the README's Lua rule, a price and a
---- fee. It compares them with the default policy, and with the same work in Redis and Valkey (redis_functions.lua)
---- and in Tarantool (tarantool_node.lua).
+--- fee. It compares them with an empty round trip, with the default policy, and with the same work in Redis and Valkey
+--- (redis_functions.lua) and in Tarantool (tarantool_node.lua).
 local assert = require "luassert"
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
@@ -18,7 +18,7 @@ local front_row = rule { name = "front-row", message = "SEAT is reserved for mem
 return policy { rules = { rules.max_per_customer(6), front_row }, price = rules.price_zones { default = 2500 },
     charges = { { text = "Fee", per = "ticket", price = 150 } } }]]
 
-local PRICED, DEFAULT = ", rules, price and fee", ", default policy"
+local PRICED, DEFAULT, EMPTY = ", rules, price and fee", ", default policy", ", empty round trip"
 local TARANTOOL = "Tarantool, "
 
 --- Calls `work` with a new cluster that has the given policy, or else the default policy.
@@ -73,8 +73,11 @@ function M.round(seconds)
         loads.redis(case[1] .. PRICED, case, seconds, "sell")
         if tarantool_peer.is_available() then loads.tarantool(TARANTOOL .. case[1] .. PRICED, case, seconds) end
         with_cluster(M.SOURCE, function(c) loads.usher(case[1] .. PRICED, c, case, seconds) end)
+        with_cluster(nil, function(c)
+            loads.ping(case[1] .. EMPTY, c, case, seconds)
+            loads.usher(case[1] .. DEFAULT, c, case, seconds)
+        end)
     end
-    with_cluster(nil, function(c) loads.usher(loads.BATCHES[1] .. DEFAULT, c, loads.BATCHES, seconds) end)
 end
 
 --- Prints the ratios of the recorded rounds.
@@ -84,7 +87,12 @@ function M.print_ratios()
     loads.print_redis_ratios("rules, price and fee, batches", loads.BATCHES[1] .. PRICED)
     results.print_ratio("rules, price and fee, 64 clients: usher / Tarantool", clients, TARANTOOL .. clients)
     results.print_ratio("rules, price and fee, batches: usher / Tarantool", batches, TARANTOOL .. batches)
-    results.print_ratio("batches: rules, price and fee / default policy", batches, loads.BATCHES[1] .. DEFAULT .. " /s")
+    for _, case in ipairs { loads.CLIENTS, loads.BATCHES } do
+        for _, limit in ipairs { DEFAULT, EMPTY } do
+            results.print_ratio(("%s%s / %s"):format(case[1], PRICED, limit:sub(3)), case[1] .. PRICED .. " /s",
+                case[1] .. limit .. " /s")
+        end
+    end
     print(tarantool_peer.is_available()
         and "Usher waits for the disks of two of its three nodes. Tarantool's three nodes wait only for the leader's."
         or "Tarantool was not measured, because build/tarantool lacks Debian's package.")

@@ -116,6 +116,7 @@ local function usher_round()
     for _, case in ipairs(CASES) do
         with_cluster(function(c)
             if case[2] == "book" then loads.redis(case[1], case, options.seconds, "book") end
+            if case[2] == "book" then loads.ping(case[1] .. ", PING", c, case, options.seconds) end
             load_cluster(c, case)
         end)
         if case[1] == "64 clients" then
@@ -211,6 +212,9 @@ ratio("64 clients: HTTP / RESP", "64 clients, HTTP /s", "64 clients /s")
 ratio("64 clients: HTTPS / RESP", "64 clients, HTTPS /s", "64 clients /s")
 for _, name in ipairs { "64 clients", "256 clients", "8 x 64 pipelined", loads.BATCHES[1] } do
     loads.print_redis_ratios(name, name)
+end
+for _, case in ipairs(CASES) do
+    ratio(case[1] .. ": a booking / an empty round trip", case[1] .. " /s", case[1] .. ", PING /s")
 end
 policies.print_ratios()
 ratio("one client: usher / etcd", "1 client /s", "etcd, 1 clients /s")

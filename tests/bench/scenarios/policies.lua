@@ -1,5 +1,5 @@
---- Compares bookings under a policy that has two rules, a price and a fee with Redis, Valkey, Tarantool and the
---- default policy.
+--- Compares bookings under a policy that has two rules, a price and a fee with Redis, Valkey, Tarantool, the
+--- default policy and an empty round trip.
 ---
 ---     ./dev bench policies [SECONDS [ROUNDS [FOLDER]]]
 ---

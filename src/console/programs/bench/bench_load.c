@@ -128,8 +128,10 @@ static void put_request(struct bench_load *b, struct bench_connection *c, uint64
      * seat such as "R1-8". put_number() writes a character and a number, and returns the end. */
     char *run_end = stpcpy(stpcpy(event, "bench-"), b->run);
     char *event_end = put_number(run_end, '-', seat_index / BENCH_SEATS_PER_EVENT + 1);
-    words[count++] = span_between(event, event_end);
-    if (b->mode != BENCH_SEATS) { /* All other modes book or hold a seat. */
+    if (b->mode != BENCH_VERB) {
+        words[count++] = span_between(event, event_end);
+    }
+    if (b->mode != BENCH_VERB && b->mode != BENCH_SEATS) { /* The others book or hold a seat. */
         char *row_end = put_number(seat, 'R', seat_in_event / BENCH_SEATS_PER_ROW + 1);
         char *customer_end = put_number(customer, 'u', request_number);
         words[count++] = span_between(customer, customer_end);

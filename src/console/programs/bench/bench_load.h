@@ -35,7 +35,8 @@ uint64_t histogram_row(const struct histogram *h, size_t row);
 #define BENCH_SEATS_PER_ROW   100
 #define BENCH_VERB_WORDS      3
 
-enum bench_mode { BENCH_BOOK, BENCH_HOLD, BENCH_HOT, BENCH_SEATS };
+/* BENCH_VERB sends the verb without further arguments. */
+enum bench_mode { BENCH_BOOK, BENCH_HOLD, BENCH_HOT, BENCH_SEATS, BENCH_VERB };
 
 struct bench_connection;
 
