@@ -191,6 +191,7 @@ function check(name, f) end
 function command(spec) end
 
 --- The definition of a node command. Apart from `run`, it has the fields of a [CommandSpec](lua-api.md#commandspec).
+--- It counts as a write even if it has `read`.
 ---@class NodeCommandSpec: CommandSpec
 ---@field run fun(ctx: Context, req: Request): any, ... Runs the command. On success, it returns the response,
 --- optionally followed by `{ columns = { ... } }`. On failure, it returns `nil, message, code, hint`.

@@ -13,7 +13,7 @@ local PAGES = {
     { "operate/sql.md", 6 },
     { "program/apply.md", 5, manual.CINEMA },
     { "program/best-seats.md", 3, manual.CINEMA },
-    { "program/commands.md:custom-commands", 6, manual.CINEMA },
+    { "program/commands.md:custom-commands", 9, manual.CINEMA },
     { "program/console.md", 9, manual.CINEMA },
     { "program/hooks.md", 2, manual.CINEMA },
     { "program/lua.md:overview", 1, manual.CINEMA },
