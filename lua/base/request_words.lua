@@ -35,6 +35,20 @@ function M.split_option(word)
     return name or word, value
 end
 
+--- Returns the position of `--NAME` or `--NAME=VALUE` before any `--`. It is for a line whose command is not known, so
+--- it may find another option's value.
+---@param words string[]
+---@param option string With its dashes.
+---@return integer?
+function M.find_option(words, option)
+    local with_value = option .. "="
+    for i, word in ipairs(words) do
+        if word == "--" then break end
+        if word == option or string.find(word, with_value, 1, true) == 1 then return i end
+    end
+    return nil
+end
+
 --- Splits the word that Tab completes. Returns the words before it, the "--NAME=" that it starts with or "", and its
 --- rest. Such an option is added to the words, so that `match` finds it `open`.
 ---@param words string[]
@@ -52,10 +66,11 @@ end
 ---@param first integer
 ---@param positionals table[]
 ---@param option_of fun(name: string, line: MatchedLine, word: string): table|false|nil
+---@param is_brief? boolean Stops after the first positional value.
 ---@return MatchedLine
-function M.match(words, first, positionals, option_of)
+function M.match(words, first, positionals, option_of, is_brief)
     local line, at = { items = {}, given = {}, options = {}, next = positionals[1] }, first
-    while words[at] do
+    while words[at] and not (is_brief and line.given[1]) do
         local word, name, value = words[at], nil, nil
         if not line.literal_from and word:find "^%-." then name, value = M.split_option(word) end
         if name and word == "--" then
@@ -64,7 +79,8 @@ function M.match(words, first, positionals, option_of)
             local item = { from = at, position = at, prefix = "", text = word, argument = line.next }
             local option = name and option_of(name:gsub("_", "-"), line, word)
             if name and option then
-                item.option, item.argument = name:gsub("_", "-"), option.name and option or nil
+                item.option = name:gsub("_", "-")
+                item.argument = option.name and option -- A stand-in has no name.
                 if value then
                     item.prefix = name .. "="
                 elseif option.type ~= "bool" then
@@ -125,17 +141,21 @@ function M.arguments_of(definition)
     return options, positionals
 end
 
+local known_arguments = setmetatable({}, { __mode = "k" }) -- The results of `arguments_of`, by definition.
+
 --- Matches the words of a cluster's command.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[] The command's name and its arguments.
 ---@param unknown? table What an unknown option counts as. The default is FLAG.
+---@param is_brief? boolean As for `match`.
 ---@return MatchedLine
-function M.read(definition, words, unknown)
-    local options, positionals = M.arguments_of(definition)
+function M.read(definition, words, unknown, is_brief)
+    known_arguments[definition] = known_arguments[definition] or { M.arguments_of(definition) }
+    local options, positionals = table.unpack(known_arguments[definition])
     return M.match(words, 2, positionals, function(name, _, word)
         local is_file_text = name:find "[ \n]" and word:find "\n"
         if name:find "^%-%-" and not is_file_text then return options[name] or unknown or M.FLAG end
-    end)
+    end, is_brief)
 end
 
 --- Returns the position of the option --yes if it is the client's, which the command itself does not have.
@@ -206,11 +226,7 @@ end
 ---@return boolean
 function M.may_write(definition, words)
     if definition.read or definition.read_only then return false end
-    for _, word in ipairs(words) do
-        if word == "--" then break end
-        if word == "--dry-run" then return false end
-    end
-    return true
+    return words[M.find_option(words, "--dry-run")] ~= "--dry-run"
 end
 
 return M

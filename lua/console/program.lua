@@ -110,17 +110,7 @@ end
 -- ---- Arguments -------------------------------------------------------------------------------
 
 M.split_option = require("base.request_words").split_option
-
---- Tells whether an option is among `args`, as `--NAME` or as `--NAME=VALUE`.
----@param args string[]
----@param option string
-function M.has_option(args, option)
-    for _, word in ipairs(args) do
-        if M.split_option(word) == option then return true end
-    end
-    return false
-end
-
+M.has_option = require("base.request_words").find_option
 M.join = require("base.collections").join
 
 --- Returns the words from position `first` on.

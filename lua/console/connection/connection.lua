@@ -165,11 +165,9 @@ end
 
 --- Returns the words with a request ID, and that option as text. A new one follows the name, ahead of any `--`.
 local function with_request_id(words)
-    for i = 2, #words do
-        if words[i] == "--" then break end
-        if words[i] == "--request" then return words, table.concat(words, " ", i, math.min(i + 1, #words)) end
-        if words[i]:find "^%-%-request=" then return words, words[i] end
-    end
+    local at = program.has_option(words, "--request")
+    if words[at] == "--request" then return words, table.concat(words, " ", at, math.min(at + 1, #words)) end
+    if at then return words, words[at] end
     local id = native.random_id()
     return program.join({ words[1], "--request", id }, program.from(words, 2)), "--request " .. id
 end

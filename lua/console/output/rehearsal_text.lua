@@ -131,17 +131,17 @@ end
 local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
 
 --- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors or the rehearsal
---- breaks, unless `args` has --force.
+--- breaks, unless `is_forced` is set.
 --- Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
 --- raises an error that --force does not cover.
 ---@param connection table
 ---@param kind "policy"|"plugin"
 ---@param words string[] The arguments of the verb `rehearse`.
----@param args string[] The user's arguments.
+---@param is_forced? boolean Whether the user gave --force.
 ---@return integer rejected
 ---@return boolean? sample_fails
 ---@return table? report
-function M.run(connection, kind, words, args)
+function M.run(connection, kind, words, is_forced)
     local function send(...) -- A stream has no time limit.
         local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
         local json, problem
@@ -156,35 +156,32 @@ function M.run(connection, kind, words, args)
     if not json then
         -- The deployment says which permission it lacks.
         if problem.code == "NOPERM" or problem.code == "NOAUTH" then return 0 end
-        if not program.has_option(args, "--force") then
-            program.fail(problem.code, verdict.without_report(problem, kind))
-        end
+        if not is_forced then program.fail(problem.code, verdict.without_report(problem, kind)) end
         program.note("the rehearsal was skipped: " .. problem.message)
         return 0
     end
     local report = host.json.decode(json)
-    local rejected, sample_fails = M.judge(report, kind, args)
+    local rejected, sample_fails = M.judge(report, kind, is_forced)
     return rejected, sample_fails, report
 end
 
 --- Does for a report what `run` does after its rehearsal.
 ---@param report table
 ---@param kind "policy"|"plugin"|"deployment"
----@param args string[]
+---@param is_forced? boolean
 ---@return integer rejected
 ---@return boolean? sample_fails
-function M.judge(report, kind, args)
+function M.judge(report, kind, is_forced)
     if not report.stopped then program.note(verdict.printable(summary(report))) end
     if gap(report, kind) then program.note(gap(report, kind)) end
     for _, warning in ipairs(verdict.warnings(report, kind)) do program.note("warning: " .. warning) end
-    if not program.has_option(args, "--force") then
+    if not is_forced then
         local message, hint = verdict.refusal(report, kind)
         if message then program.fail("DENIED", message, hint) end
     elseif verdict.failure(report) then
         program.note("warning: " .. verdict.failure(report))
     end
-    return report.refused_now.count,
-        not program.has_option(args, "--force") and verdict.sample_error(report, kind) ~= nil
+    return report.refused_now.count, not is_forced and verdict.sample_error(report, kind) ~= nil
 end
 
 --- Prints what a rehearsal has against a rollback, and then asks if there is a terminal.

@@ -106,7 +106,7 @@ local function check(o, source, connection, plan, ran)
         problem.hint = (problem.hint or "") ~= "" and problem.hint or "--no-test skips it"
     end, connection.stream, connection, program.join({ "usher:rehearse-together" }, plan.transactions), {}))
     if ran then compare.with_rehearsal(ran, report) end
-    local _, sample_fails = rehearsal_text.judge(report, "deployment", { o.force and "--force" })
+    local _, sample_fails = rehearsal_text.judge(report, "deployment", o.force)
     if sample_fails then
         program.fail("DENIED", "nothing was applied, because a sample purchase fails", "--force overrides this check")
     end

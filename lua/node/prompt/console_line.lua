@@ -79,14 +79,6 @@ local function split(text)
     return words, starts
 end
 
-local function has_request(words)
-    for _, word in ipairs(words) do
-        if word == "--" then break end
-        if word == "--request" or word:find "^%-%-request=" then return true end
-    end
-    return false
-end
-
 ---@param line ConsoleLine
 local function command_words(line, text)
     local words, starts = split(text)
@@ -96,7 +88,7 @@ local function command_words(line, text)
         local message, hint = request_words.swallowed_option(definition, words, is_quoted)
         if message then reject("BADARG", message, hint) end
     end
-    if has_request(words) then return words end
+    if request_words.find_option(words, "--request") then return words end
     local _, is_transaction = line.find_command(words[1])
     if is_transaction and line.request ~= "" then
         return table.move(words, 2, #words, 4, { words[1], "--request", line.request })

@@ -1,5 +1,6 @@
 --- Implements `script.batch`, which runs commands in order, and sends consecutive writes together.
 local adapt = require("node.scripts.order_fields").adapt
+local find_option = require("base.request_words").find_option
 local must = require("base.errors").must
 local of_list = require("node.scripts.command_words").of_list
 local page_reader = require "node.scripts.page_reader"
@@ -10,20 +11,12 @@ local RETRY_MS = 30000
 local RETRY_PAUSE_MS = 50
 local TEMPORARY = { UNKNOWN = true, NOQUORUM = true, NOTREADY = true, BUSY = true }
 
-local function has_request_id(words)
-    for i = 2, #words do
-        local word = words[i]
-        if word == "--" then break end
-        if word == "--request" or string.find(word, "--request=", 1, true) == 1 then return true end
-    end
-    return false
-end
-
 local function with_request_ids(host, writes)
     local prefix, named = ("%013x%013x-"):format(host.token(), host.token()), {}
     for i = 1, #writes do
         local words = writes[i]
-        named[i] = has_request_id(words) and words or { words[1], "--request", prefix .. i, table.unpack(words, 2) }
+        local has_id = find_option(words, "--request")
+        named[i] = has_id and words or { words[1], "--request", prefix .. i, table.unpack(words, 2) }
     end
     return named
 end

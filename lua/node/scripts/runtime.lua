@@ -158,17 +158,9 @@ end
 
 --- Returns a copy of a command's argument list with `--after` set to the given cursor.
 local function with_cursor(words, after)
-    local out, in_options, i = { words[1], "--after", after }, true, 2
-    while i <= #words do -- Copy the other words, except any earlier "--after VALUE" or "--after=VALUE".
-        in_options = in_options and words[i] ~= "--" -- No word after "--" is an option.
-        if in_options and words[i] == "--after" then
-            i = i + 1
-        elseif not (in_options and words[i]:find "^%-%-after=") then
-            out[#out + 1] = words[i]
-        end
-        i = i + 1
-    end
-    return out
+    local request_words = require "base.request_words"
+    local rest = request_words.without(words, { ["--after"] = request_words.WITH_VALUE })
+    return table.move(rest, 2, #rest, 4, { rest[1], "--after", after })
 end
 
 --- Sends the remaining steps of a write whose first response is `first`.

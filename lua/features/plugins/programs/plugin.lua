@@ -160,7 +160,7 @@ local function send_installation(connection, source, bundle, o)
         if not o.no_test then
             local candidate = { bundle }
             for i, setting in ipairs(o.set or {}) do candidate[i + 1] = "--set=" .. setting end
-            rehearsal_text.run(connection, "plugin", candidate, o.given)
+            rehearsal_text.run(connection, "plugin", candidate, o.force)
         end
         if not is_dry_run and not o.yes then confirm_installation(connection, "Install it?") end
     end

@@ -111,9 +111,9 @@ local function show_warnings(connection, files)
 end
 
 --- Asks the user if the rehearsal or a warning suggests that the policy may stop sales or has a mistake.
-local function confirm_doubts(connection, files, args, rejected, sample_fails)
-    if program.has_option(args, "--yes") or not gate.has_person() then return end
-    local has_warnings = not program.has_option(args, "--dry-run") and show_warnings(connection, files)
+local function confirm_doubts(connection, files, o, rejected, sample_fails)
+    if o.yes or not gate.has_person() then return end
+    local has_warnings = not o.dry_run and show_warnings(connection, files)
     local doubt = sample_fails and "A sample purchase fails with this policy."
         or rejected > 0 and "This policy would reject requests that succeeded before."
         or has_warnings and "This policy may have a mistake."
@@ -144,12 +144,12 @@ end
 
 --- Shows what a policy from an archive or from Git changes, and asks for confirmation. Returns the options that record
 --- its origin, and that make the deployment fail if the comparison is out of date.
-local function review(connection, source, files, args)
+local function review(connection, source, files, o)
     local newest = host.json.decode(connection:call { "policies" })[1] or { version = 0 }
     local old = newest.version > 0 and host.json.decode(connection:call { "policies", tostring(newest.version) }).files
     local changes = diff.changed_files(old or {}, host.json.decode(files))
     source:describe(newest, changes)
-    if changes[1] and not program.has_option(args, "--yes") and not program.has_option(args, "--dry-run") then
+    if changes[1] and not o.yes and not o.dry_run then
         program.note "A policy needs no permissions: it can read and change all orders, prices and data."
         if not gate.has_person() then
             program.fail("DENIED", "nothing was deployed, because it was not confirmed",
@@ -157,23 +157,24 @@ local function review(connection, source, files, args)
         end
         if not gate.confirm(connection, "Deploy it?") then program.fail("DENIED", "nothing was deployed") end
     end
-    return program.join(source:options(),
-        program.has_option(args, "--expect") and {} or { "--expect", tostring(newest.version) })
+    return program.join(source:options(), o.expect and {} or { "--expect", tostring(newest.version) })
 end
 
 local function deploy(o)
     cluster.resolve(o)
-    local path, args = in_checkout(o.args[1]), o.given
+    local path = in_checkout(o.args[1])
     local source <close> = sources.open(path, "policy")
     local files, texts = compiled_json(source)
     for _, warning in ipairs(mistakes("policy", texts)) do program.note("warning: " .. warning:gsub("%c", "?")) end
-    local is_tested = not program.has_option(args, "--no-test")
+    local is_tested = not o.no_test
     local ran = compare.is_wanted(o) and {} or nil
     if is_tested and source:may_run_specs() then require_passing_specs(path, ran) end
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
     local rejected, sample_fails, rehearsal
-    if is_tested then rejected, sample_fails, rehearsal = rehearsal_text.run(connection, "policy", { files }, args) end
+    if is_tested then
+        rejected, sample_fails, rehearsal = rehearsal_text.run(connection, "policy", { files }, o.force)
+    end
     if ran then
         compare.inform(function()
             local request = comparison.in_cluster(connection, nil, texts)
@@ -181,10 +182,10 @@ local function deploy(o)
             return request
         end)
     end
-    if is_tested then confirm_doubts(connection, files, args, rejected, sample_fails) end
+    if is_tested then confirm_doubts(connection, files, o, rejected, sample_fails) end
     printer:print(send_change("deploy", connection, program.join({ files }, o.sent,
-        source.origin and review(connection, source, files, args) or {})))
-    if files:find "always" and not program.has_option(args, "--dry-run") then
+        source.origin and review(connection, source, files, o) or {})))
+    if files:find "always" and not o.dry_run then
         require "features.policies.broken_bookings"(function(words) return connection:call(words) end)
     end
 end

@@ -3,6 +3,7 @@
 local Journal = require "node.scripts.runs.journal"
 local Run = require "node.scripts.runs.run"
 local pipeline = require "node.scripts.pipeline"
+local request_words = require "base.request_words"
 local version = require "node.scripts.version"
 local write_count = require "node.scripts.write_count"
 
@@ -19,39 +20,12 @@ local host, later
 ---@type table<integer, RunJournal>
 local journals = setmetatable({}, { __mode = "v" })
 
---- For each definition, the set of the options that take a value.
-local valued_options = setmetatable({}, { __mode = "k", __index = function(known, definition)
-    local valued = { ["--request"] = true }
-    for _, argument in ipairs(definition.args) do
-        if argument.option and argument.type ~= "bool" then
-            valued["--" .. argument.name:gsub("_", "-")], valued["--" .. argument.name:gsub("-", "_")] = true, true
-        end
-    end
-    known[definition] = valued
-    return valued
-end })
-
 --- Returns a write's first positional argument, or nil for a dry run, and whether it has a request ID.
 --- With `is_brief`, it reads no further than that argument.
 local function inspect(definition, words, is_brief)
-    local valued, sub = valued_options[definition], string.sub
-    local subject, has_request, i = nil, false, 2
-    while words[i] do
-        local word = words[i]
-        if word == "--" then return subject or words[i + 1] or "", has_request end
-        if word == "--dry-run" or word == "--dry_run" then return nil end
-        if valued[word] then
-            has_request, i = has_request or word == "--request", i + 1
-        elseif sub(word, 1, 2) == "--" then
-            has_request = has_request or word:find "^%-%-request=" ~= nil
-        elseif is_brief then
-            return word
-        else
-            subject = subject or word
-        end
-        i = i + 1
-    end
-    return subject or "", has_request
+    local line = request_words.read(definition, words, nil, is_brief)
+    if line.options["--dry-run"] == "" then return nil end
+    return line.given[1] or "", line.options["--request"] ~= nil
 end
 
 --- A unit must not count as finished if one of its calls had no definite outcome.
@@ -92,7 +66,7 @@ end
 --- write's subject, and whether that is one order or key, for which the write cannot be mistaken for another.
 local function subject_in_job(definition, words, subject)
     local positional = {}
-    for _, value in ipairs(require("base.request_words").values(definition, words)) do
+    for _, value in ipairs(request_words.values(definition, words)) do
         if value.argument and not value.argument.option then table.insert(positional, value) end
     end
     if definition.name == "plugin-set" and positional[2] then return positional[2].text, true end
