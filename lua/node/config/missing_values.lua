@@ -8,6 +8,8 @@
 --- Released profiles also compare a placeholder, measure it or look it up, for their optional settings. That gives only
 --- a warning, for which the file runs with each such comparison reversed, and with a text for each missing value. So do
 --- a check that would have failed without the placeholder, and a variable whose text "false" counts as true.
+---
+--- This mechanism is frozen: add no kind of run and no warning (docs/internals/profiles.md).
 local types = require "node.config.types"
 local watched_operators = require "node.config.watched_operators"
 

@@ -1,6 +1,7 @@
 --- Lets a configuration file's comparisons and lookups be watched, for which Lua has no metamethod that a text or nil
 --- would call. `a == b` is compiled as `a | LEFT == RIGHT | b`, because `|` is the operator that binds just more
---- tightly, and `t[k]` as `t[key(k)]`. The line numbers stay the same.
+--- tightly, and `t[k]` as `t[key(k)]`. The line numbers stay the same. This is frozen, like
+--- missing_values.lua: rewrite no other operator.
 local lua_source = require "base.lua_source"
 
 local M = {}
