@@ -25,7 +25,8 @@ local environment = setmetatable({}, { __index = _G, __newindex = _G })
 rawset(environment, "load", function(text, name, ...)
     local chunk, why = load(text, name, ...)
     if chunk then return chunk end
-    return nil, type(text) == "string" and (name or ""):find "^@" and syntax_error(text, name) or why
+    local is_file = type(text) == "string" and (name or ""):find "^@"
+    return nil, is_file and syntax_error(text, name) or why
 end)
 
 local former_names

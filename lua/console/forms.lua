@@ -59,7 +59,8 @@ function M.arguments(specs, are_options)
     local list = {}
     for i, spec in ipairs(specs or {}) do
         local name, choices = spec[1], type(spec[2]) == "table" and spec[2] or nil
-        local flag = are_options and (#name == 1 and "-" or "--") .. name or nil
+        local dashes = #name == 1 and "-" or "--"
+        local flag = are_options and dashes .. name or nil
         list[i] = setmetatable({ name = name, type = choices and "one_of" or spec[2], choices = choices, flag = flag,
             key = spec.key or name:gsub("-", "_"), required = spec.required or not (flag or spec.optional) },
             { __index = spec })

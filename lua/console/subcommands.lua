@@ -149,7 +149,8 @@ end
 function M.candidates(definition, words, is_in_shell)
     local last, form, before = words[#words], M.form_of(definition, table.move(words, 1, #words - 1, 1, {}))
     local items = {}
-    for _, verb in ipairs(#words == 1 and (last ~= "" or not definition.run) and definition.verbs or {}) do
+    local offers_verbs = #words == 1 and (last ~= "" or not definition.run)
+    for _, verb in ipairs(offers_verbs and definition.verbs or {}) do
         local name = assert(verb.name):match "%S+$"
         items[#items + 1] = name:sub(1, #last) == last and { text = name, help = verb.summary } or nil
     end

@@ -19,8 +19,8 @@ local function value_of(argument, text)
     local number = program.integer((text:gsub("%.0+$", ""))) -- A node takes 5.0 for an integer too.
         or argument.type == "number" and math.tointeger(tonumber(text) or 0.5)
     local range = (argument.min and " from " .. argument.min or "") .. (argument.max and " to " .. argument.max or "")
-    return number and number >= (argument.min or number) and number <= (argument.max or number) and number,
-        "a whole number" .. range
+    local is_in_range = number and number >= (argument.min or number) and number <= (argument.max or number)
+    return is_in_range and number, "a whole number" .. range
 end
 
 local function checked(o, item, label)

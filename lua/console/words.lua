@@ -78,7 +78,8 @@ function M.hint(line, is_in_scratch)
     if not word or M.continues_lua(rest) then return nil end
     local matched = forms.match(word, (command_line.split(rest)))
     if matched.open then return usage.label(matched.open):match " (.*)" end
-    return matched.next and (matched.next.required and "%s" or "[%s]"):format(usage.label(matched.next)) or ""
+    if not matched.next then return "" end
+    return (matched.next.required and "%s" or "[%s]"):format(usage.label(matched.next))
 end
 
 return M

@@ -110,8 +110,8 @@ function M.reporting(run, by_price)
                 used[#used + 1] = is_used[position] and taken[#taken]
             end
         end
-        return response, nil, (is_standing and taken[1] or used[1])
-            and { taken = is_standing and taken or nil, used_tickets = used[1] and used }
+        local is_reported = is_standing and taken[1] or used[1]
+        return response, nil, is_reported and { taken = is_standing and taken or nil, used_tickets = used[1] and used }
     end
 end
 

@@ -36,7 +36,8 @@ end
 function M.line(form, is_short)
     local args, options = {}, {}
     for _, argument in ipairs(M.shown(form)) do
-        local layout = argument.required and "%s%s" or argument.flag and "[%s]%s" or "[%s%s]"
+        local if_optional = argument.flag and "[%s]%s" or "[%s%s]"
+        local layout = argument.required and "%s%s" or if_optional
         if argument.required or not (is_short and argument.flag) then
             local part = layout:format(M.label(argument), argument.many and "..." or "")
             table.insert(argument.flag and options or args, part)

@@ -83,7 +83,8 @@ local function locals_of(text)
             local precedes_name = token == "local" and depth == 0 or state == "before name" or state and token == ","
             state = precedes_name and "before name" or nil
         end
-        depth = depth + (indentation.OPENERS[token] and 1 or indentation.CLOSERS[token] and -1 or 0)
+        if indentation.OPENERS[token] then depth = depth + 1 end
+        if indentation.CLOSERS[token] then depth = depth - 1 end
     end
     return names
 end

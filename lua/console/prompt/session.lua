@@ -293,8 +293,9 @@ local function run_on_node(session, statement, hooks, runner)
     local better = wrong_place(session, statement, problem.code)
     if better then return status, better end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
-    problem.hint = own_lines.misplaced(statement) and load_commands(session) and own_lines.misplaced(statement)
-        or not session.scratch and scratch_hint(statement, problem) or problem.hint
+    local hint = own_lines.misplaced(statement) and load_commands(session) and own_lines.misplaced(statement)
+    if not hint and not session.scratch then hint = scratch_hint(statement, problem) end
+    problem.hint = hint or problem.hint
     if not topic or problem.code == "BADARG" and not topic:find "%s" then return status, problem end
     local shown, help_problem = program.try(show_local_help, session, topic, problem)
     return shown or status, help_problem
@@ -305,8 +306,10 @@ end
 local function without_output_options(session, line)
     local printer, options = session.printer, {}
     local has_any = line:find "%s%-w%s" or line:find "%s%-%-" and output_options.may_have((line_help.words(line)))
-    local is_known = has_any and load_commands(session, true) or (printer.on_terminal or session.output)
-        and (session.typed or session:knows_commands()) -- The editor keeps them current.
+    local is_known = has_any and load_commands(session, true)
+    if not is_known and (printer.on_terminal or session.output) then
+        is_known = session.typed or session:knows_commands() -- The editor keeps them current.
+    end
     local definition = is_known and line_help.command_of(line)
     if not definition then return line end
     if has_any then

@@ -93,12 +93,15 @@ function M.compare(copy, words, lists_all)
     local most = lists_all and math.maxinteger or LISTED_MAX
     local present = window.current_state()
     local settings, orders, new_orders = { "Changed in the cluster:" }, { "Changed orders:" }, { "New orders:" }
+    local function section_of(change)
+        if change.kind ~= "order" then return settings end
+        return change.before and orders or new_orders
+    end
     for line in core.past.differences(copy.store, present):gmatch "[^\n]+" do
         local change = lines.change(json.decode(line), json.decode)
         local text = is_wanted(change, words, change.after and present or copy.store)
             and wording.change(change, json.encode)
-        local section = change.kind ~= "order" and settings or change.before and orders or new_orders
-        if text then table.insert(section, ("  %s: %s"):format(wording.subject(change), text)) end
+        if text then table.insert(section_of(change), ("  %s: %s"):format(wording.subject(change), text)) end
     end
     local parts = {}
     for _, section in ipairs { settings, orders, new_orders } do

@@ -81,7 +81,8 @@ local function aftermath(script, count, is_lost, run, o)
     end
     if count.open > 0 then parts[#parts + 1] = ("%d more may have been"):format(count.open) end
     if count.node_command then parts[#parts + 1] = ("`%s` may have made others"):format(count.node_command) end
-    local login = o.user and not (o.is_profile_login or script.line.recalled) and ", with your --user" or ""
+    local has_typed_user = o.user and not o.is_profile_login and not script.line.recalled
+    local login = has_typed_user and ", with your --user" or ""
     if run and needs_approval(script.line, is_at_limit) and not gate.has_script_person() then
         return ("%s; nothing is undone\nto see the rest and finish it, run this at a terminal%s: %s\n"
             .. "without a terminal, put a higher --max-writes or --max-money in place of --review")
@@ -184,8 +185,9 @@ local function run_once(o, connection, script, hooks, printer, input, shared)
     if status == program.DONE or not count then return status, problem end
     -- A script that only rejects its input, or answers with its status as grep does, has said all.
     local is_deliberate = not problem or problem.code == "BADARG" and (problem.traceback or "") == ""
-    local is_refused = problem and (not run and script.line.resume or problem.code == "CONFLICT"
-        and (not run or script.line.must_declare))
+    local is_conflict = problem and problem.code == "CONFLICT"
+    local is_refused = is_conflict and script.line.must_declare
+    if problem and not run then is_refused = is_conflict or script.line.resume end
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
     return status, problem, advise(script, count, status < 0, run and json.decode(run).run,

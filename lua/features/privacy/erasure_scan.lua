@@ -177,8 +177,8 @@ end
 local function advance(scan, work, customer)
     local tx = scan.tx
     if work.stage == "all" then work.replacement = work.replacement or begin_forgetting(scan, customer) end
-    -- Nothing would follow an order that has been deleted.
-    local after = work.after and tx:order(work.after) and work.after or nil
+    local after = work.after
+    if after and not tx:order(after) then after = nil end -- Nothing would follow an order that has been deleted.
     local orders, has_more = tx:orders { customer = customer, after = after, limit = PAGE }
     for _, order in ipairs(orders) do
         work.after = order.id

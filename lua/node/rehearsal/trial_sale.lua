@@ -50,15 +50,20 @@ local FIRST_EVENTS = 3
 ---@return SalesChannel
 function M.channel() return feature_files.in_order(feature_files.load "node/sales")[1] end
 
+local FAULT_OF_REASON = { storage_full = "limit", no_prices = "prices", seat_without_price = "no_price" }
+
+local function fault_of(code, details)
+    if details.failed then return "error" end
+    if (code == "LIMIT" or code == "TOOBIG") and not details.rule then return "limit" end
+    return FAULT_OF_REASON[details.reason]
+end
+
 ---@return TrialFailure
 local function failure_of(command, message, code, hint, details)
-    local is_limit = details.reason == "storage_full" or (code == "LIMIT" or code == "TOOBIG") and not details.rule
     -- The verdicts and names of the rules are no advice.
     hint = hint and hint:gsub(";? ?dry run: .*$", ""):gsub("; rule %S+/hook %S+$", "")
     return { text = ("`%s`: %s"):format(command:gsub("^usher:", ""), message), code = code, rule = details.rule,
-        hint = hint ~= "" and hint or nil, fault = details.failed and "error" or is_limit and "limit"
-            or details.reason == "no_prices" and "prices" or details.reason == "seat_without_price" and "no_price"
-            or nil }
+        hint = hint ~= "" and hint or nil, fault = fault_of(code, details) }
 end
 
 --- Runs `steps` in one trial. Returns its result, or nil and why it has none. `must` ends the steps at a rejection.

@@ -130,8 +130,8 @@ return function(context)
         local message, code, hint = outcome.message, outcome.code, outcome.hint
         if Run.is_stop(message) then return end
         measure { [("rejected %s (%s)"):format(words[1], code)] = 1 }
-        local why = preview and (hint or "") ~= "" and message .. "; " .. hint or message
-        list({ action = "reject", changes = code .. " " .. Run.as_utf8(why) }, words)
+        if preview and (hint or "") ~= "" then message = message .. "; " .. hint end
+        list({ action = "reject", changes = code .. " " .. Run.as_utf8(message) }, words)
     end
 
     local function run_on_copy(commands)

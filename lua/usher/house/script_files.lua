@@ -67,8 +67,10 @@ function Files:frame(kind, text)
         return json.encode { code = "BADARG", message = "a test has no client that could run SQL" }
     elseif kind == "file" then
         local request = json.decode(text)
-        return json.encode(request.open and open(self, crypto.unbase64(request.open), request.mode, request.keep)
-            or request.read and read(self.handles[request.read]) or { closed = true })
+        if request.open then
+            return json.encode(open(self, crypto.unbase64(request.open), request.mode, request.keep))
+        end
+        return json.encode(request.read and read(self.handles[request.read]) or { closed = true })
     end
 end
 

@@ -39,8 +39,9 @@ end
 local function step(tx, work)
     local event, is_spent = tx:event(work.event), budget.from_now(tx, "background")
     if not event then return end
-    local orders, more = tx:orders { event = event, checked_in = true, limit = STEP_ORDERS,
-        after = work.after and tx:order(work.after) and work.after or nil }
+    local after = work.after
+    if after and not tx:order(after) then after = nil end -- Nothing would follow an order that has been deleted.
+    local orders, more = tx:orders { event = event, checked_in = true, limit = STEP_ORDERS, after = after }
     for i, order in ipairs(orders) do
         if i > 1 and is_spent() then
             more = true

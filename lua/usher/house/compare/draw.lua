@@ -225,7 +225,8 @@ local function seat_part(self, arg, command, context)
     end
     if not context.order then return seats.party(self, event, not context.event) end
     for _ = 1, #seats.SHAPES do
-        local shape = self.random:chance(arg.required and 0 or 40) and "none" or self.random:pick(seats.SHAPES)
+        local is_omitted = self.random:chance(arg.required and 0 or 40)
+        local shape = is_omitted and "none" or self.random:pick(seats.SHAPES)
         context.shape = command.name .. " " .. shape
         if (self.sense[context.shape] or 0) < NONSENSE_MAX then
             return seats.change(self, shape, context.order, event)

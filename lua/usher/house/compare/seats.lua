@@ -38,7 +38,9 @@ local function free_places(draw, event, count, keep)
     local start = random:chance(45) and 1 or random:int(1, #rows[first])
     for i = 0, #rows do
         local row = rows[(first + i - 1) % #rows + 1]
-        for k = i == 0 and start or 1, i == #rows and start - 1 or #row do
+        local from = i == 0 and start or 1
+        local to = i == #rows and start - 1 or #row -- The first row comes again, for the seats before `start`.
+        for k = from, to do
             local seat = row[k]
             local is_free = not seat.number or store:status(layout.number, seat.number) == "free"
             if is_free and (not keep or keep(seat, places[1] or seat)) then places[#places + 1] = seat end
