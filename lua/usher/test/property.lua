@@ -188,7 +188,7 @@ local function run_once(house, options, random, total, total_steps_max)
     if finding then return finding end
     total.customers = total.customers + crowd.count
     local ok, message = house.store:check()
-    return not ok and { why = "a store invariant is violated: " .. message, moves = steps } or nil
+    return not ok and { why = "an invariant of the state is violated: " .. message, moves = steps } or nil
 end
 
 local LISTS = { "roles", "types", "codes", "actions" }

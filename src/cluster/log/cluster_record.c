@@ -59,7 +59,7 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
     if (rv != 0) {
         buf_free(&entry);
         cluster_batch_abandon(c);
-        log_error("the store rejected the cluster record %.*s: %s", SPAN_ARG(records[0].key),
+        log_error("the state rejected the cluster record %.*s: %s", SPAN_ARG(records[0].key),
                   e->message);
         return rv;
     }

@@ -278,7 +278,7 @@ static int core_store(lua_State *L)
     struct state_copy *c = &push_box(L, STORE_NAME)->copy;
     c->store = store_new();
     if (c->store == NULL) {
-        return luaL_error(L, "out of memory for a store");
+        return luaL_error(L, "out of memory for a state");
     }
     set_feature_level(c, level);
     return 1;
