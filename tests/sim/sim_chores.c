@@ -199,11 +199,12 @@ void drill_wrong_clock(struct sim_world *w, struct sim_clients *clients)
     }
     /* After a crash, votes may split, and the wrong clock may win before it gives way. */
     const uint64_t terms = sim_raft_term(w->raft) - term, allowed[] = { 1, 6, 0 };
-    if (terms > allowed[chore] || (w->election_ms == 0 && world_leader(w) == wrong)) {
+    if (terms > allowed[chore] ||
+        (w->settings.election_timeout_ms == 0 && world_leader(w) == wrong)) {
         world_violation(w, "with a wrong clock at %s, a chore has caused %" PRIu64 " elections",
                         wrong->address, terms);
     }
-    if (w->election_ms == 0 && chore < 2) {
+    if (w->settings.election_timeout_ms == 0 && chore < 2) {
         offer_lead(w, wrong);
     }
 }

@@ -43,7 +43,8 @@ struct run {
 
 static uint64_t bound_ms(const struct run *r, uint64_t ms)
 {
-    return r->w.election_ms > ELECTION_MS ? ms * r->w.election_ms / ELECTION_MS : ms;
+    const uint64_t election_ms = r->w.settings.election_timeout_ms;
+    return election_ms > ELECTION_MS ? ms * election_ms / ELECTION_MS : ms;
 }
 
 static void run_faults(struct run *r)
@@ -135,7 +136,7 @@ static bool heal_and_settle(struct run *r)
 static bool run_drills(struct run *r)
 {
     bool healthy = true, several = r->w.count > 2 && !r->plan.members;
-    if (several && r->w.snapshot_bytes == SNAPSHOT_BYTES_LEAST) {
+    if (several && r->w.settings.snapshot_bytes == SNAPSHOT_BYTES_LEAST) {
         drill_slow_snapshot(&r->w, r->clients);
         healthy = heal_and_settle(r);
     }
@@ -242,8 +243,10 @@ uint64_t run_seed(uint64_t seed, const struct run_options *o, struct totals *t,
     r.plan.quiet_ms = o->quiet_ms != 0 ? quiet_ms_of(o->quiet_ms, r.plan.nodes) : r.plan.quiet_ms;
     world_init(&r.w, seed, r.plan.nodes, r.plan.members ? 2 : 0, o->verbose);
     r.w.quiet = o->silent;
-    r.w.election_ms = o->election_ms;
-    r.w.snapshot_bytes = seed % 3 == 0 ? SNAPSHOT_BYTES_LEAST : seed % 3 == 1 ? 40000 : 400000;
+    r.w.settings.election_timeout_ms = o->election_ms;
+    r.w.settings.snapshot_bytes = seed % 3 == 0   ? SNAPSHOT_BYTES_LEAST
+                                  : seed % 3 == 1 ? 40000
+                                                  : 400000;
     r.w.segment_bytes = seed % 2 == 0 ? 16384 : 256u << 10;
     r.clients = clients_new(&r.w, r.plan.clients, r.plan.think_ms);
     faults_begin(&r.faults, &r.w, &r.plan);

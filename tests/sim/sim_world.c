@@ -182,8 +182,7 @@ static int start_cluster(struct sim_node *n, struct error *e)
                                   .nodes = n->list,
                                   .secret = span_of("the simulator's secret"),
                                   .version = 1,
-                                  .settings.election_timeout_ms = n->w->election_ms,
-                                  .settings.snapshot_bytes = n->w->snapshot_bytes,
+                                  .settings = n->w->settings,
                                   .segment_bytes = n->w->segment_bytes,
                                   .reserve_bytes = 64u << 10,
                                   .arg = n->service };

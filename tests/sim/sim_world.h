@@ -62,8 +62,8 @@ struct sim_world {
     struct sim_node nodes[WORLD_NODES_MAX];
     /* The first `founders` nodes bootstrap the cluster, and the rest can be added later. */
     unsigned count, founders;
-    uint64_t snapshot_bytes, segment_bytes;
-    unsigned election_ms;
+    struct cluster_settings settings;
+    uint64_t segment_bytes;
     struct buf policy;
     struct oracle *oracle; /* Receives every commit. The clients own it. */
     struct sim_raft *raft;

@@ -348,7 +348,7 @@ static void check_recovery(uint64_t seed, uint64_t snapshot_bytes, bool power_lo
 {
     struct world *w = world_new(seed, 3);
     struct recover_result r;
-    w->snapshot_bytes = snapshot_bytes;
+    w->settings.snapshot_bytes = snapshot_bytes;
     world_start(w);
     world_wait_leader(w);
     world_propose(w, 30);

@@ -249,7 +249,7 @@ static void check_return_after_compaction(bool changed)
     unsigned missed = 0;
     for (uint64_t seed = 1; seed <= 40 && missed < 3; seed++) {
         struct world *w = world_new(seed, 3);
-        w->snapshot_bytes = 16 * 1024;
+        w->settings.snapshot_bytes = 16 * 1024;
         w->value_bytes = 2000;
         world_start(w);
         struct node *c = &w->nodes[2];

@@ -92,7 +92,7 @@ static void test_lagging_follower_gets_snapshot(void **state)
 {
     (void)state;
     struct world *w = world_new(7, 3);
-    w->snapshot_bytes = 64 * 1024;
+    w->settings.snapshot_bytes = 64 * 1024;
     w->value_bytes = 2000;
     world_start(w);
     world_propose(w, 5);
@@ -121,7 +121,7 @@ static void test_restart_from_snapshots(void **state)
 {
     (void)state;
     struct world *w = world_new(8, 3);
-    w->snapshot_bytes = 32 * 1024;
+    w->settings.snapshot_bytes = 32 * 1024;
     w->value_bytes = 1000;
     world_start(w);
     world_propose(w, 200);
@@ -475,7 +475,7 @@ static void test_local_reads_wait_after_snapshot(void **state)
 {
     (void)state;
     struct world *w = world_new(22, 3);
-    w->snapshot_bytes = 20000;
+    w->settings.snapshot_bytes = 20000;
     w->value_bytes = 400;
     world_start(w);
     world_propose(w, 3);
@@ -529,7 +529,7 @@ static void test_report_interval_follows_heartbeat(void **state)
     assert_true(oldest_vitals(w) < 1200);
     world_free(w);
     w = world_new(16, 3);
-    w->election_ms = 30000;
+    w->settings.election_timeout_ms = 30000;
     world_start(w);
     assert_true(sim_run_until(w->sim, 180000, world_has_leader, w));
     sim_run(w->sim, 10000);
@@ -547,7 +547,7 @@ static void test_stop_is_prompt_with_slow_timers(void **state)
 {
     (void)state;
     struct world *w = world_new(19, 3);
-    w->election_ms = 30000;
+    w->settings.election_timeout_ms = 30000;
     world_start(w);
     assert_true(sim_run_until(w->sim, 180000, world_has_leader, w));
     struct node *l = world_leader(w);

@@ -151,7 +151,7 @@ static uint64_t run_seed(uint64_t seed, unsigned count, uint64_t steps)
     struct chaos x = { .w = world_new(seed, count) };
     struct world *w = x.w;
     struct sim_network net = { 50, 200 + seed % 5 * 1000, seed % 3 == 0 ? 300 : 0, 10 };
-    w->snapshot_bytes = seed % 2 ? 20000 : 200000;
+    w->settings.snapshot_bytes = seed % 2 ? 20000 : 200000;
     w->value_bytes = 100 + seed % 3 * 1000;
     world_start(w);
     world_wait_leader(w);

@@ -328,7 +328,7 @@ static void test_slow_snapshot_is_sent_once(void **state)
     (void)state;
     struct world *w = world_new(42, 3);
     struct sim_network net = { 40000, 40000, 0, 0 };
-    w->snapshot_bytes = 512 * 1024;
+    w->settings.snapshot_bytes = 512 * 1024;
     w->value_bytes = 60000;
     struct node *l, *away = start_with_lagging_follower(w, 200, &l);
     assert_true(node_status(l).snapshot_index > 10);
@@ -352,7 +352,7 @@ static void test_heartbeats_go_on_during_a_transfer(void **state)
 {
     (void)state;
     struct world *w = world_new(44, 3);
-    w->snapshot_bytes = 16 * 1024;
+    w->settings.snapshot_bytes = 16 * 1024;
     w->value_bytes = 2000;
     struct node *l, *away = start_with_lagging_follower(w, 60, &l);
     sim_run(w->sim, 2000);
@@ -380,7 +380,7 @@ static void test_newer_snapshot_while_one_is_sent(void **state)
     (void)state;
     struct world *w = world_new(43, 3);
     struct error e = { 0 };
-    w->snapshot_bytes = 16 * 1024;
+    w->settings.snapshot_bytes = 16 * 1024;
     w->value_bytes = 2000;
     struct node *l, *away = start_with_lagging_follower(w, 60, &l);
     node_start(away);
@@ -408,7 +408,7 @@ static void test_snapshot_on_a_slow_disk(void **state)
     (void)state;
     struct world *w = world_new(46, 3);
     uint64_t sent = 0, total = 0;
-    w->snapshot_bytes = 64 * 1024;
+    w->settings.snapshot_bytes = 64 * 1024;
     w->value_bytes = 2000;
     struct node *l, *away = start_with_lagging_follower(w, 200, &l);
     node_start(away);
@@ -443,7 +443,7 @@ static void test_damaged_snapshot_is_rewritten(void **state)
     for (unsigned newer = 0; newer < 2; newer++) {
         struct world *w = world_new(44 + newer, 3);
         char path[128];
-        w->snapshot_bytes = 64 * 1024;
+        w->settings.snapshot_bytes = 64 * 1024;
         w->value_bytes = 2000;
         struct node *l, *away = start_with_lagging_follower(w, 200, &l);
         cluster_snapshot(l->c, on_nothing, NULL);
@@ -483,7 +483,7 @@ static void test_rejected_snapshot_is_resent_with_backoff(void **state)
     (void)state;
     for (unsigned restart = 0; restart < 2; restart++) {
         struct world *w = world_new(47 + restart, 3);
-        w->snapshot_bytes = 64 * 1024;
+        w->settings.snapshot_bytes = 64 * 1024;
         w->value_bytes = 2000;
         struct node *l, *away = start_with_lagging_follower(w, 200, &l);
         snapshot_lines = 0;
@@ -518,7 +518,7 @@ static void test_failed_snapshot_is_tried_again(void **state)
     (void)state;
     struct world *w = world_new(49, 1);
     struct error e = { 0 };
-    w->snapshot_bytes = 64 * 1024;
+    w->settings.snapshot_bytes = 64 * 1024;
     w->value_bytes = 2000;
     world_start(w);
     world_propose(w, 2);
@@ -626,7 +626,7 @@ static void test_append_from_before_the_log(void **state)
 {
     (void)state;
     struct world *w = world_new(44, 3);
-    w->snapshot_bytes = 64 * 1024;
+    w->settings.snapshot_bytes = 64 * 1024;
     w->value_bytes = 2000;
     world_start(w);
     world_propose(w, 10);
@@ -653,7 +653,7 @@ static void test_old_heartbeat_during_install(void **state)
 {
     (void)state;
     struct world *w = world_new(46, 3);
-    w->snapshot_bytes = 16 * 1024;
+    w->settings.snapshot_bytes = 16 * 1024;
     w->value_bytes = 2000;
     world_start(w);
     world_propose(w, 3);

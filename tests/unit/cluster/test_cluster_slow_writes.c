@@ -69,7 +69,7 @@ static void test_leader_with_a_hanging_disk(void **state)
     struct world *w = world_new(32, 3);
     struct error e = { 0 };
     w->value_bytes = 60000;
-    w->election_ms = 8000;
+    w->settings.election_timeout_ms = 8000;
     world_start(w);
     world_propose(w, 2);
     struct node *l = world_wait_leader(w);

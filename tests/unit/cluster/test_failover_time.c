@@ -25,7 +25,7 @@ static bool survivors_are_connected(void *arg)
 static uint64_t measure_failover_ms(uint64_t seed, bool is_after_partition)
 {
     struct world *w = world_new(seed, 3);
-    w->election_ms = ELECTION_MS;
+    w->settings.election_timeout_ms = ELECTION_MS;
     world_start(w);
     world_propose(w, 3);
     struct node *leader = world_leader(w);

@@ -132,7 +132,7 @@ static void test_earlier_announcement_does_not_count(void **state)
 static void check_older_version_rejected(uint64_t seed, uint64_t snapshot_bytes)
 {
     struct world *w = world_new(seed, 3);
-    w->snapshot_bytes = snapshot_bytes;
+    w->settings.snapshot_bytes = snapshot_bytes;
     for (unsigned i = 0; i < 3; i++) {
         w->nodes[i].feature_level = 7;
     }

@@ -479,7 +479,7 @@ static void test_join_by_snapshot(void **state)
     (void)state;
     for (uint64_t seed = 90; seed < 94; seed++) {
         struct world *w = world_new(seed, 4);
-        w->snapshot_bytes = 20000;
+        w->settings.snapshot_bytes = 20000;
         for (unsigned i = 0; i < 3; i++) {
             w->nodes[i].list[3] = NULL;
             node_start(&w->nodes[i]);

@@ -20,7 +20,7 @@ static void test_follower_catches_up(void **state)
     enum { NEVER, BEFORE, WHILE_DOWN };
     for (int compacts = NEVER; compacts <= WHILE_DOWN; compacts++) {
         struct world *w = world_new(51, 3);
-        w->snapshot_bytes = compacts != NEVER ? 16 * 1024 : 0;
+        w->settings.snapshot_bytes = compacts != NEVER ? 16 * 1024 : 0;
         w->value_bytes = 2000;
         world_start(w);
         world_propose(w, 3);

@@ -58,8 +58,8 @@ struct world {
     uint64_t serial;
     uint64_t acked[ACKS_MAX];
     unsigned acks;
-    uint64_t snapshot_bytes, segment_bytes; /* 0 selects the default. */
-    unsigned election_ms;
+    struct cluster_settings settings; /* For the nodes that start from now on. */
+    uint64_t segment_bytes;           /* 0 selects the default. */
     size_t value_bytes;
     int faults; /* Number of invariant violations that the callbacks have seen. */
 };
