@@ -69,6 +69,8 @@ local function check_script_hooks()
     end
     need(declared, described, "lua/node/scripts/script_types.lua: describe the hook `%s` in the table of `on`")
     need(declared, fired, "src/script/hooks/hook_events.c: nothing fires the hook `%s`; call scripts_event()")
+    need(declared, matches(read "tests/embed/example.c":match "hooks%[%] = (%b{})", '"(.-)"'),
+        "tests/embed/example.c: add the hook `%s` to `hooks`, so that the specs of the C API register it")
     need(for_plugins, described_for_plugins,
         "lua/node/scripts/plugin_types.lua: describe the hook `%s` in the class ClusterHooks")
     need(described_for_plugins, for_plugins, "lua/features/plugins/cluster_hooks.lua: add the hook `%s` to HOOKS")
@@ -110,6 +112,8 @@ local function check_profile_keys()
     local filled = matches(code:gsub('".-"', "") .. c_code "src/script/config.c", "[%w_]+")
     for name in pairs(members) do filled[name] = filled[name] or filled[name:match "^(.*)_count$"] end
     need(members, filled, "src/script/config_fields.c: add a row that fills the member `%s`")
+    local used = matches(c_code "'src/*.c' ':!src/script/config_fields.c'", "[.>]([%a_][%w_]*)")
+    need(members, used, "src/script/config_fields.c fills the member `%s`, but no C code reads it")
 
     local in_lua, is_read = {}, {}
     for _, name in ipairs(source_tree.names "") do

@@ -23,13 +23,15 @@ local MISTAKES = {
     { "src/policy/tx/orders/tx_give.c", "HOOK_GIVE", "0", "nothing runs the hook `give`" },
     { "lua/engine/active_plugins.lua", "M.hooks.unwait", "{}", "add a function that runs the hook `unwait`" },
     { "src/script/hooks/hooks.c", '"reachability"', '"quorum"', "add the hook `reachability` to script_hooks",
-        "script_types.lua: describe the hook `quorum`", "nothing fires the hook `quorum`" },
+        "script_types.lua: describe the hook `quorum`", "nothing fires the hook `quorum`",
+        "example.c: add the hook `quorum`" },
     { "lua/features/plugins/cluster_hooks.lua", "member = true", "start = true",
         "plugin_types.lua: describe the hook `start`", "cluster_hooks.lua: add the hook `member`" },
     { "src/script/config_fields.c", '"replay_bytes"', '"replay_size"',
         "declare the key `replay_size`", "nothing reads the key `replay_bytes`" },
     { "src/script/config_fields.c", '"resends"', '"resend"', "declare the key `users.resend`" },
-    { "src/cluster/settings.h", " replay_bytes;", " replay_bytes, vote_ms;", "fills the member `vote_ms`" },
+    { "src/cluster/settings.h", " replay_bytes;", " replay_bytes, vote_ms;", "add a row that fills the member `vote_ms`",
+        "`vote_ms`, but no C code reads it" },
 }
 
 describe("the check of declarations", function()
