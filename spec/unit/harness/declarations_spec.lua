@@ -30,8 +30,8 @@ local MISTAKES = {
     { "src/script/config_fields.c", '"replay_bytes"', '"replay_size"',
         "declare the key `replay_size`", "nothing reads the key `replay_bytes`" },
     { "src/script/config_fields.c", '"resends"', '"resend"', "declare the key `users.resend`" },
-    { "src/cluster/settings.h", " replay_bytes;", " replay_bytes, vote_ms;", "add a row that fills the member `vote_ms`",
-        "`vote_ms`, but no C code reads it" },
+    { "src/cluster/settings.h", " replay_bytes;", " replay_bytes, vote_ms;",
+        "add a row that fills the member `vote_ms`", "`vote_ms`, but no C code reads it" },
 }
 
 describe("the check of declarations", function()
