@@ -35,6 +35,9 @@ struct policy_user {
     /* The user's staff role (enum staff_role), or STAFF_UNSET if the user has none. If the user has
      * a staff role, `access` is ACCESS_PUBLIC. */
     int staff_role;
+    /* The node itself sends the request, for a script's timer or hook, a job or a webhook. A user
+     * of the profile may have the same name. */
+    bool is_node;
 };
 /* The user name under which all guests' requests are logged. */
 #define GUEST_USER "guest"

@@ -89,7 +89,8 @@ static int set_up(struct scripts *s, const struct scripts_options *o, struct err
     struct span config = o->config_json.len > 0 ? o->config_json : span_of("{}");
     s->config_json = mem_strndup(config.data, config.len);
     s->dir = mem_strndup(o->dir != NULL ? o->dir : ".", strlen(o->dir != NULL ? o->dir : "."));
-    s->user = (struct policy_user){ .name = span_of("script"), .access = ACCESS_ADMIN };
+    s->user =
+        (struct policy_user){ .name = span_of("script"), .access = ACCESS_ADMIN, .is_node = true };
     s->push_host = script_push_host;
     s->free_handlers = hooks_free_vm;
     s->free_plugin = plugin_instance_free;

@@ -3,8 +3,9 @@
  *
  *   header (28 bytes)  u32 version, u32 feature level, u64 time, u64 digest before the first
  *                      effect, u32 number of transactions
- *   each transaction   varint result code, then the user, command, arguments, request ID and
- *                      effects, each as a length and bytes
+ *   each transaction   varint with the result code in its lowest five bits and the sender above
+ *                      them, then the user, command, arguments, request ID and effects, each as a
+ *                      length and bytes
  *
  * The digest is compared before an entry is applied, so every entry verifies that the replicas
  * still agree. Applying is atomic: a malformed or rejected effect undoes the whole group, and the
@@ -17,6 +18,9 @@
 #define HEAD_BYTES   28
 #define HEAD_COUNT   24 /* Offset of the number of transactions. */
 #define TX_BYTES_MIN 6
+#define CODE_BITS    5
+
+_Static_assert(ERR_COUNT_ <= 1 << CODE_BITS, "an error code would be read as a sender");
 
 void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint32_t feature_level)
 {
@@ -31,7 +35,7 @@ void entry_begin(struct buf *out, uint64_t time_ms, uint64_t digest_before, uint
 void entry_add(struct buf *out, const struct entry_tx *tx)
 {
     ASSERT(tx->code >= 0);
-    buf_put_varint(out, (uint64_t)tx->code);
+    buf_put_varint(out, (uint64_t)tx->sender << CODE_BITS | (uint64_t)tx->code);
     buf_put_span(out, tx->user);
     buf_put_span(out, tx->command);
     buf_put_span(out, tx->args);
@@ -69,17 +73,19 @@ int entry_open(struct reader *r, const void *data, size_t len, struct entry_head
 
 int entry_next(struct reader *r, struct entry_tx *tx, struct error *e)
 {
-    uint64_t code = reader_varint(r);
+    const uint64_t first = reader_varint(r);
+    const uint64_t code = first & ((1u << CODE_BITS) - 1), sender = first >> CODE_BITS;
     tx->user = reader_bytes(r);
     tx->command = reader_bytes(r);
     tx->args = reader_bytes(r);
     tx->request = reader_bytes(r);
     tx->effects = reader_bytes(r);
-    if (r->failed || code >= ERR_COUNT_) {
+    if (r->failed || code >= ERR_COUNT_ || sender > SENDER_NODE) {
         r->failed = true;
         return error_set(e, ERR_CORRUPT, "entry: malformed transaction");
     }
     tx->code = (int)code;
+    tx->sender = (enum tx_sender)sender;
     return 0;
 }
 

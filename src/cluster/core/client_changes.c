@@ -1,4 +1,4 @@
-/* Goes by the user that each transaction records, and by the kinds of its effects. */
+/* Goes by the sender that each transaction records, and by the kinds of its effects. */
 #include "cluster/core/client_changes.h"
 
 #include "cluster/core/core.h"
@@ -12,10 +12,13 @@ static bool is_upkeep(const struct entry_tx *tx)
     return tx->user.len == 0 && tx->request.len == 0 && tx->args.len <= 1;
 }
 
-/* These are the users of timers, of jobs, of the webhooks' progress, and of the profile's first
- * policy. */
+/* An older entry has only the user's name. These are the users of timers, of jobs, of the webhooks'
+ * progress, and of the profile's first policy. */
 static bool is_from_node(const struct entry_tx *tx)
 {
+    if (tx->sender != SENDER_UNKNOWN) {
+        return tx->sender == SENDER_NODE;
+    }
     return span_is(tx->user, "script") || span_is(tx->user, "jobs") ||
            span_is(tx->user, "webhooks") || span_is(tx->user, "profile");
 }
@@ -37,7 +40,7 @@ static bool is_own_effect(const struct entry_tx *tx, enum effect_kind kind)
            (is_from_node(tx) && is_bookkeeping(kind));
 }
 
-static bool is_client_change(const struct entry_tx *tx)
+bool is_client_change(const struct entry_tx *tx)
 {
     if (tx->effects.len == 0 || is_upkeep(tx)) {
         return false;

@@ -5,6 +5,9 @@
 
 #include "cluster/cluster.h"
 
+struct entry_tx;
+
+bool is_client_change(const struct entry_tx *tx);
 /* `entry` is the data of a log entry with transactions, or empty. A malformed one counts. */
 bool has_client_change(struct span entry);
 /* Returns the index of the last such entry after `after` that the node has applied, or 0 if its log

@@ -176,11 +176,13 @@ static void save(struct tracked_webhook *x, const struct webhook_state *s)
     x->argv[0] = span_of("set");
     x->argv[1] = span_of(x->key);
     x->argv[2] = buf_span(&x->text);
-    x->request = (struct request){ .argv = x->argv,
-                                   .argc = 3,
-                                   .user = { .name = span_of("webhooks"), .access = ACCESS_ADMIN },
-                                   .cb = on_saved,
-                                   .arg = x };
+    x->request = (struct request){
+        .argv = x->argv,
+        .argc = 3,
+        .user = { .name = span_of("webhooks"), .access = ACCESS_ADMIN, .is_node = true },
+        .cb = on_saved,
+        .arg = x
+    };
     service_submit(x->o->service, &x->request);
 }
 

@@ -164,11 +164,13 @@ static void send_outcomes(void *arg)
     buf_put_u8(&r->batch, ']');
     r->argv[0] = span_of("usher:finish-jobs");
     r->argv[1] = buf_span(&r->batch);
-    r->request = (struct request){ .argv = r->argv,
-                                   .argc = 2,
-                                   .user = { .name = span_of("jobs"), .access = ACCESS_ADMIN },
-                                   .cb = on_recorded,
-                                   .arg = r };
+    r->request = (struct request){
+        .argv = r->argv,
+        .argc = 2,
+        .user = { .name = span_of("jobs"), .access = ACCESS_ADMIN, .is_node = true },
+        .cb = on_recorded,
+        .arg = r
+    };
     r->sending = true;
     r->o.sink.submit(r->o.sink.service, &r->request);
 }

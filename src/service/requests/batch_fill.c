@@ -159,6 +159,14 @@ static void respond_unparsed(struct service *s, struct batch *b, struct pending 
     call_free(&call);
 }
 
+static enum tx_sender sender_of(const struct store *store, const struct policy_user *user)
+{
+    if (store_feature_level(store) < SENDER_FEATURE_LEVEL) {
+        return SENDER_UNKNOWN;
+    }
+    return user->is_node ? SENDER_NODE : SENDER_CLIENT;
+}
+
 /* Ends the store's open transaction and adds its changes, if any, to the log entry that is being
  * built. If the changes do not fit, the transaction is undone instead:
  *
@@ -196,6 +204,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
         .request = id,
         .code = b->response->code,
         .effects = effects,
+        .sender = sender_of(store, &p->user),
     };
     entry_add(b->entry, &tx);
     buf_free(&scratch);

@@ -154,9 +154,8 @@ static void put_user(struct buf *b, const struct policy_user *user)
     /* `guest_share` holds the data for limiting unpaid seats per IP address. */
     bool send_share = send_guest && user->guest_share != NULL;
     bool send_spent = send_guest && user->guest_spent != 0;
-    bool send_guest_or_staff = send_guest || user->staff_role != STAFF_UNSET;
-    size_t extra_entries =
-        (send_guest_or_staff ? 1u : 0u) + (send_share ? 1u : 0u) + (send_spent ? 1u : 0u);
+    bool send_kind = send_guest || user->is_node || user->staff_role != STAFF_UNSET;
+    size_t extra_entries = (send_kind ? 1u : 0u) + (send_share ? 1u : 0u) + (send_spent ? 1u : 0u);
     size_t role_count = 0;
     while (user->roles != NULL && user->roles[role_count] != NULL &&
            extra_entries + role_count < FORWARD_ROLES_MAX) {
@@ -167,6 +166,8 @@ static void put_user(struct buf *b, const struct policy_user *user)
     buf_put_varint(b, extra_entries + role_count);
     if (send_guest) {
         put_marked_role(b, FORWARD_GUEST_MARK, user->guest);
+    } else if (user->is_node) {
+        put_marked_role(b, FORWARD_NODE_MARK, "");
     } else if (extra_entries > 0) {
         put_marked_role(b, FORWARD_STAFF_MARK, staff_role_name(user->staff_role));
     }

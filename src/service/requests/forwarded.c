@@ -211,7 +211,8 @@ static bool read_request(struct reader *r, struct forwarded_request *in, struct 
  *
  * - For staff, the first entry is the staff role. An unknown staff role grants nothing.
  * - For a guest, the first entry is the customer ID. Optional further ones hold `guest_share`
- *   and `guest_spent`. */
+ *   and `guest_spent`.
+ * - For the node itself, the first entry is only its marker. */
 static void set_roles(struct policy_user *user, const char *const *roles)
 {
     bool guest = roles[0] != NULL && roles[0][0] == FORWARD_GUEST_MARK;
@@ -221,7 +222,8 @@ static void set_roles(struct policy_user *user, const char *const *roles)
     user->guest = guest ? roles[0] + 1 : NULL; /* Adding 1 skips the marker byte. */
     user->guest_share = share ? roles[1] + 1 : NULL;
     user->staff_role = role >= 0 && role != STAFF_NONE ? role : STAFF_UNSET;
-    size_t special_entries = (size_t)(guest || staff) + (size_t)share;
+    user->is_node = roles[0] != NULL && roles[0][0] == FORWARD_NODE_MARK;
+    size_t special_entries = (size_t)(guest || staff || user->is_node) + (size_t)share;
     const char *next = roles[special_entries];
     bool spent = guest && next != NULL && next[0] == FORWARD_SPENT_MARK;
     user->guest_spent = spent ? (unsigned)(next[1] - '0') : 0;

@@ -215,6 +215,11 @@ struct entry_head {
     uint32_t transactions;
 };
 
+/* Who has sent a transaction's request. The log stores these numbers, and only from
+ * SENDER_FEATURE_LEVEL on any other than the first. */
+enum tx_sender { SENDER_UNKNOWN, SENDER_CLIENT, SENDER_NODE };
+#define SENDER_FEATURE_LEVEL 9
+
 struct entry_tx {
     /* `args` is encoded as a varint count, followed by that many length-prefixed strings. */
     struct span user, command, args;
@@ -222,6 +227,7 @@ struct entry_tx {
     /* 0 on success, or the error code of a rejected request whose result is stored for retries. */
     int code;
     struct span effects;
+    enum tx_sender sender;
 };
 
 /* Starts encoding a log entry. Call entry_add() for each transaction and then entry_end().

@@ -439,9 +439,11 @@ static void test_entry_round_trip(void **state)
     (void)state;
     struct buf out = BUF_INIT;
     struct entry_tx txs[3] = {
-        { span_of("app"), span_of("hold"), span_of("\2\1a\1b"), span_of("r1"), 0, span_of("xyz") },
-        { span_of(""), span_of("book"), span_of(""), span_of("r2"), ERR_TAKEN, span_of("") },
-        { span_of("u"), span_of("c"), span_of("a"), span_of(""), 0, span_of("q") },
+        { span_of("app"), span_of("hold"), span_of("\2\1a\1b"), span_of("r1"), 0, span_of("xyz"),
+          SENDER_CLIENT },
+        { span_of(""), span_of("book"), span_of(""), span_of("r2"), ERR_TAKEN, span_of(""),
+          SENDER_NODE },
+        { span_of("u"), span_of("c"), span_of("a"), span_of(""), 0, span_of("q"), SENDER_UNKNOWN },
     };
     entry_begin(&out, 1234567, 0xfeedfacecafebeefull, 7);
     for (size_t i = 0; i < 3; i++) {
@@ -460,6 +462,7 @@ static void test_entry_round_trip(void **state)
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(entry_next(&r, &tx, NULL), 0);
         assert_int_equal(tx.code, txs[i].code);
+        assert_int_equal(tx.sender, txs[i].sender);
         assert_true(span_eq(tx.user, txs[i].user) && span_eq(tx.command, txs[i].command) &&
                     span_eq(tx.args, txs[i].args) && span_eq(tx.request, txs[i].request) &&
                     span_eq(tx.effects, txs[i].effects));
