@@ -165,15 +165,17 @@ function Folder:request(method, path, fields, body)
         url = self.origin .. path .. (query ~= "" and "?" .. query or "") }
     if not response then return fail(("the store %s cannot be reached: %s"):format(self.account.url, problem)) end
     if ((response.headers or {})["x-amz-version-id"] or "null") ~= "null" then self.is_versioned = true end
-    local store_ms = method == "GET" and query ~= "" and time_of((response.headers or {}).date)
-    if store_ms then self.clock_ms = math.abs(store_ms - self.now()) > CLOCK_ERROR_MS and store_ms - self.now() or 0 end
+    local store_ms, is_listing = time_of((response.headers or {}).date), method == "GET" and query ~= ""
+    if store_ms and (is_listing or store_ms > self:time() + CLOCK_ERROR_MS) then -- A cached object has an older date.
+        self.clock_ms = math.abs(store_ms - self.now()) > CLOCK_ERROR_MS and store_ms - self.now() or 0
+    end
     if response.status // 100 == 2 then return response.body end
     local code, explanation = explain(response.body)
     return fail(("the store %s responded to %s with status %d%s"):format(self.account.url, method, response.status,
         explanation), HINTS[code], code)
 end
 
---- Returns the time by the store's clock, as the last listing has shown it. All users of a store agree on that.
+--- Returns the time by the store's clock, as its responses have shown it. All users of a store agree on that.
 ---@return integer ms
 function Folder:time() return self.now() + (self.clock_ms or 0) end
 

@@ -10,7 +10,8 @@ local POLL_SECONDS = 0.05
 function M.objection(node)
     while node.gate() == "waiting" do sleep(POLL_SECONDS) end
     local gate, is_copy = node.gate()
-    return (gate == "shut" or is_copy) and "this node is a copy, so it sends nothing" or nil
+    if gate == "stopped" then return "this node is stopped, so it sends nothing" end
+    return is_copy and "this node is a copy, so it sends nothing" or nil
 end
 
 --- Rejects a command whose only purpose is to send something, if this node is a copy.

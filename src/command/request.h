@@ -140,9 +140,10 @@ struct request_sink {
     /* For the next `ms`, a leader queues all writes except those whose `seen_index` is `session`. A
      * later call replaces this one, so 0 ms ends the hold. This member may be NULL. */
     void (*hold_writes)(struct service *s, const uint64_t *session, uint64_t ms);
-    /* From now on, a request that would add to the ledger fails with a copy of `why` if this node
-     * evaluates it. The code 0 ends that. This member may be NULL. */
-    void (*close_ledger)(struct service *s, const struct error *why);
+    /* While `is_stopped`, a request that would give out seats or add to the ledger fails with
+     * NOTREADY if this node evaluates it, and the policy's timed work waits. This member may be
+     * NULL. */
+    void (*stop_sales)(struct service *s, bool is_stopped);
     /* Returns a number that changes whenever the node receives a request or applies a log entry.
      * This member may be NULL. */
     uint64_t (*activity)(struct service *s);

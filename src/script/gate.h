@@ -1,6 +1,7 @@
-/* The gate keeps a copy of a cluster from acting for its original. It holds back jobs, webhooks,
- * mails, and the HTTP requests of scripts and plugins. The built-in commands' own requests pass,
- * because they read the off-site store. lua/features/backups/node/mandate.lua sets the gate. */
+/* The gate keeps a cluster that is not live from acting for the venue. It holds back jobs,
+ * webhooks, mails, and the HTTP requests of scripts and plugins. The built-in commands' own
+ * requests pass, because they read the off-site store. lua/features/backups/node/mandate.lua sets
+ * the gate. */
 #ifndef USHER_SCRIPT_GATE_H
 #define USHER_SCRIPT_GATE_H
 
@@ -15,6 +16,7 @@ enum gate {
     GATE_NO_JOBS, /* Jobs and webhooks wait. */
     GATE_WAITING, /* Requests and mails wait too. */
     GATE_SHUT,    /* Requests and mails fail. */
+    GATE_STOPPED, /* So do sales and payments. The built-in commands' mails pass, for the alarms. */
 };
 
 /* Returns whether prompts and pages must say that this node is a copy. `s` may be NULL. */
@@ -25,10 +27,13 @@ bool scripts_is_copy(const struct scripts *s);
 #define MANDATE_UNSURE    (1ull << 41) /* Jobs do. */
 #define MANDATE_CONTESTED (1ull << 42)
 #define MANDATE_REPLACED  (1ull << 43)
-#define MANDATE_NO_LEDGER (1ull << 44) /* While it leads, nothing enters the ledger. */
+#define MANDATE_NO_ARCHIVE                                                                         \
+    (1ull << 44) /* It is stopped, and its archive keeps the later history. */
 /* `s` may be NULL. */
 uint64_t scripts_mandate_flags(const struct scripts *s);
 /* Tells a cluster that has just started what the built-in commands have read from its files. */
 void scripts_pass_mandate(const struct scripts *s, struct cluster *c);
+/* Tells the service, once it is attached, whether the gate stops sales. */
+void scripts_pass_gate(const struct scripts *s);
 
 #endif

@@ -27,7 +27,6 @@ struct scripts {
     enum gate gate;
     struct mandate mandate;
     uint64_t mandate_flags; /* MANDATE_* of script/gate.h. */
-    bool is_ledger_closed;  /* By node.close_ledger(). */
     /* How often clients have resent a write without a request ID, and the wall time at which that
      * last happened. */
     uint64_t resent, resent_ms;

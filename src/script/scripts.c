@@ -209,6 +209,7 @@ void scripts_attach(struct scripts *s, const struct request_sink *sink, struct c
 {
     s->sink = *sink;
     s->cluster = cluster;
+    scripts_pass_gate(s);
     last_backup_load(s);
 }
 

@@ -353,7 +353,7 @@ void service_sink(struct service *s, struct request_sink *out)
                                   .unfeed = service_unwatch,    /* Closes a feed. */
                                   .refusals = recorder_collect, /* Collects rejected requests. */
                                   .hold_writes = write_hold_set,
-                                  .close_ledger = batch_close_ledger,
+                                  .stop_sales = batch_stop_sales,
                                   .activity = count_activity };
 }
 

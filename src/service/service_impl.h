@@ -56,8 +56,8 @@ struct service {
         const uint64_t *session; /* The only session that may write, or NULL if all may. */
         uint64_t until_ms;
         struct pending_list requests;
-    } hold;                     /* requests/write_hold.c */
-    struct error closed_ledger; /* See request_sink.close_ledger. Its code is 0 otherwise. */
+    } hold;          /* requests/write_hold.c */
+    bool is_stopped; /* See request_sink.stop_sales. */
     /* When the node began to send the current group of responses, or 0. */
     uint64_t responding_ns;
     struct service_counters counters;

@@ -189,6 +189,59 @@ describe("a server with an off-site store", function()
         assert_whole(live, 3)
     end)
 
+    describe("that is frozen while another start of its data runs", function()
+        local twin
+
+        local function newest_sign()
+            local at = 0
+            for path in store:objects():gmatch "%S+/alive/%S+" do
+                local is_read, text = pcall(files.read, path)
+                at = math.max(at, is_read and tonumber(text:match '"at":(%d+)') or 0)
+            end
+            return at
+        end
+
+        before_each(function()
+            twin = new_machine(live.address)
+            live.node:pause()
+            local frozen_at = newest_sign()
+            shell("cp", "-a", live.dir .. "/data", live.dir .. "/archive", twin.dir)
+            os.remove(("%s/data/default/%s/machine"):format(twin.dir, live.address))
+            start(twin)
+            process.wait_for("the twin's sign", 60, function() return newest_sign() > frozen_at + 6000 end)
+        end)
+        after_each(function() live.node:resume() end)
+
+        local function go_back()
+            twin.node:kill()
+            twin.node:wait(30)
+            live.node:resume()
+        end
+
+        it("has gone back to a snapshot with memory, and sells no seat again", function()
+            sell(twin, "A2")
+            go_back()
+            process.wait_for("the doubt", 60, function() return not readiness(live):find '"ready":true' end)
+            assert.matches("^DENIED", select(2, live:run("book", "1", "bob", "A2")))
+            await(live, "restore +error", "doctor")
+            assert.equal(2, restorable("--offsite", store.url))
+        end)
+
+        it("needs no step after such a snapshot if nothing was sold", function()
+            go_back()
+            sell(live, "A2")
+            await(live, '"status":"ok"', "health", "-w", "json")
+            assert_whole(live, 2)
+        end)
+
+        it("sells on if that is a clone that still runs", function()
+            sell(twin, "A2")
+            live.node:resume()
+            await(live, "CONFLICT .*clone of it at", "health")
+            live:must("book", "1", "bob", "A3")
+        end)
+    end)
+
     it("is not ready on a new machine while its last sign is fresh, unless it was declared moved", function()
         live.node:kill()
         live.node:wait(30)

@@ -37,7 +37,7 @@ describe("the off-site uploader", function()
                 release = function() end, follow_verdict = function() end },
             ["features.backups.node.guarded_store"] = { new = function() return store end },
             ["features.backups.node.lookout"] = { new_sighting = function() return { signs = {} } end,
-                look = function() end, sign = function() end },
+                pauses = function() return 0 end, look = function() end, sign = function() end },
             ["features.backups.node.mandate"] = { problem = function() end, contest = function() end,
                 name = function() return "live" end, record = function() return {} end,
                 judgement = function() return { rivals = {} } end },

@@ -11,20 +11,21 @@
 
 bool scripts_is_copy(const struct scripts *s) { return s != NULL && s->mandate.is_copy; }
 
-uint64_t scripts_mandate_flags(const struct scripts *s)
-{
-    if (s == NULL) {
-        return 0;
-    }
-    return s->mandate_flags | (s->is_ledger_closed ? MANDATE_NO_LEDGER : 0);
-}
+uint64_t scripts_mandate_flags(const struct scripts *s) { return s != NULL ? s->mandate_flags : 0; }
 
 void scripts_pass_mandate(const struct scripts *s, struct cluster *c)
 {
     cluster_set_mandate(c, &s->mandate);
 }
 
-static const char *const gate_names[] = { "open", "no jobs", "waiting", "shut", NULL };
+void scripts_pass_gate(const struct scripts *s)
+{
+    if (s->sink.stop_sales != NULL) {
+        s->sink.stop_sales(s->sink.service, s->gate == GATE_STOPPED);
+    }
+}
+
+static const char *const gate_names[] = { "open", "no jobs", "waiting", "shut", "stopped", NULL };
 
 static void set_gate(lua_State *L, struct scripts *s)
 {
@@ -37,7 +38,9 @@ static void set_gate(lua_State *L, struct scripts *s)
     s->mandate_flags = (fields_flag(L, 2, "waits") ? MANDATE_WAITS : 0) |
                        (fields_flag(L, 2, "is_unsure") ? MANDATE_UNSURE : 0) |
                        (fields_flag(L, 2, "is_contested") ? MANDATE_CONTESTED : 0) |
-                       (fields_flag(L, 2, "is_replaced") ? MANDATE_REPLACED : 0);
+                       (fields_flag(L, 2, "is_replaced") ? MANDATE_REPLACED : 0) |
+                       (fields_flag(L, 2, "has_no_archive") ? MANDATE_NO_ARCHIVE : 0);
+    scripts_pass_gate(s);
     if (s->outgoing.hold_webhooks != NULL) {
         s->outgoing.hold_webhooks(s->outgoing.arg, s->gate != GATE_OPEN || s->mandate.is_copy);
     }
@@ -95,7 +98,8 @@ int gate_hold_back(lua_State *L, lua_KFunction retry)
         return lua_yieldk(L, 0, 0, retry);
     }
     struct await *a = await_begin(L);
-    a->code = error_set(&a->error, ERR_NOPERM, "this node is a copy, so it sends nothing");
+    a->code = error_set(&a->error, ERR_NOPERM, "this node is %s, so it sends nothing",
+                        s->gate == GATE_STOPPED ? "stopped" : "a copy");
     error_hint(&a->error, "see `doctor`");
     return await_error(L, a);
 }

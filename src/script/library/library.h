@@ -61,9 +61,6 @@ int node_every(lua_State *L);
 /* Implements node.hold_writes(ms), with which a timer makes all writes but its own wait for up to
  * `ms`, while this node leads. 0 lets them run. */
 int node_hold_writes(lua_State *L);
-/* Implements node.close_ledger(message, hint) with request_sink.close_ledger. The code is NOTREADY,
- * so that the request can be repeated later. Without arguments, it opens the ledger again. */
-int node_close_ledger(lua_State *L);
 /* Implements node.last_change(after), which returns cluster_last_client_change(). */
 int node_last_change(lua_State *L);
 /* Implements node.origin(), a text that all restores and clones of one founded cluster share. It

@@ -46,7 +46,9 @@ static int retry_mail(lua_State *L, int status, lua_KContext context)
 int host_mail(lua_State *L)
 {
     struct task *t = task_current(L);
-    if (t->vm->scripts->gate >= GATE_WAITING && lua_isyieldable(L)) {
+    const enum gate gate = t->vm->scripts->gate;
+    const bool may_be_alarm = gate == GATE_STOPPED && t->vm->kind == VM_SHIPPED;
+    if (gate >= GATE_WAITING && !may_be_alarm && lua_isyieldable(L)) {
         return gate_hold_back(L, retry_mail);
     }
     const struct mail_sink *sink = &t->vm->scripts->mail;

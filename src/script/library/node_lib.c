@@ -416,7 +416,6 @@ int script_push_node(lua_State *L)
         { "snapshot_bytes", node_snapshot_bytes },
         { "archive", node_archive },
         { "every", node_every },
-        { "close_ledger", node_close_ledger },
         { "hold_writes", node_hold_writes },
         { "gate", node_gate },
         { "machine", node_machine },

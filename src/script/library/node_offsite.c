@@ -157,18 +157,3 @@ int node_hold_writes(lua_State *L)
     }
     return 0;
 }
-
-int node_close_ledger(lua_State *L)
-{
-    struct scripts *s = script_vm(L)->scripts;
-    struct error why = { 0 };
-    if (lua_gettop(L) > 0) {
-        (void)error_set(&why, ERR_NOTREADY, "%s", luaL_checkstring(L, 1));
-        error_hint(&why, "%s", luaL_checkstring(L, 2));
-    }
-    if (s->sink.close_ledger != NULL) {
-        s->sink.close_ledger(s->sink.service, &why);
-        s->is_ledger_closed = why.code != 0;
-    }
-    return 0;
-}

@@ -239,20 +239,39 @@ static void record_rejection(struct service *s, const struct batch *b, const str
     }
 }
 
-void batch_close_ledger(struct service *s, const struct error *why) { s->closed_ledger = *why; }
+void batch_stop_sales(struct service *s, bool is_stopped) { s->is_stopped = is_stopped; }
+
+static bool gives_out_seats(struct span effects)
+{
+    struct reader r;
+    struct effect f;
+    struct buf scratch = BUF_INIT;
+    bool gives = false;
+    reader_init(&r, effects.len > 0 ? effects.data : "", effects.len);
+    while (!gives && reader_left(&r) > 0) {
+        gives = effect_decode(&r, &f, &scratch, NULL) != 0 || f.kind == EFFECT_TAKE ||
+                f.kind == EFFECT_CONFIRM || f.kind == EFFECT_RESEAT || f.kind == EFFECT_REINSTATE ||
+                f.kind == EFFECT_ORDER_PUT;
+    }
+    buf_free(&scratch);
+    return gives;
+}
 
 /* Like computations_evaluate(), in a new transaction of the store, which it leaves open. */
 static bool begin_and_evaluate(struct service *s, const struct batch *b, struct pending *p)
 {
     struct store *store = cluster_store(s->cluster);
-    const struct error *closed = &s->closed_ledger;
     const uint32_t entries = ledger_count(store);
     store_tx_begin(store);
     bool is_evaluated = computations_evaluate(s, b, p);
-    if (closed->code != 0 && ledger_count(store) > entries) {
+    if (s->is_stopped &&
+        (ledger_count(store) > entries || gives_out_seats(store_tx_effects(store)))) {
         store_tx_undo(store);
         store_tx_begin(store);
-        set_rejection(b->response, closed->code, closed->message, closed->hint);
+        set_rejection(b->response, ERR_NOTREADY,
+                      "this cluster was put back from an image or replaced, so it sells nothing "
+                      "and moves no money",
+                      "follow the advice of `doctor`");
     }
     return is_evaluated;
 }

@@ -51,8 +51,8 @@ struct batch {
  * full, or at the time b->stop_ns. The response to each write is added to b->evaluated or
  * b->immediate. Read requests are moved to s->reads. */
 void batch_fill(struct service *s, struct batch *b);
-/* Implements request_sink.close_ledger. */
-void batch_close_ledger(struct service *s, const struct error *why);
+/* Implements request_sink.stop_sales. */
+void batch_stop_sales(struct service *s, bool is_stopped);
 
 /* ---- Holding writes back (write_hold.c) ------------------------------------------------------ */
 

@@ -345,13 +345,27 @@ static bool expire_holds(struct service *s, struct store *store, uint64_t index,
     return true;
 }
 
+/* A stopped cluster runs no timed work of the policy or the features, because that may open events,
+ * cancel orders and move money. */
+static bool wants_tick(const struct service *s, const struct store *store)
+{
+    return !s->is_stopped && policy_wants_tick(s->policy, store);
+}
+
+static uint64_t features_due_ms(const struct service *s, const struct store *store)
+{
+    return s->is_stopped ? UINT64_MAX : policy_work_due_ms(s->policy, store);
+}
+
 /* Returns true if policy_tick(), the policy's once-a-minute work, must run now. That is the case if
  * its previous run is unfinished, or if a new minute has begun and there is work to do. */
 static bool tick_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     const struct housekeeping *h = s->housekeeping;
-    return h->ticking ||
-           (time_ms / POLICY_TICK_MS > h->tick && policy_wants_tick(s->policy, store));
+    if (h->ticking) {
+        return !s->is_stopped;
+    }
+    return time_ms / POLICY_TICK_MS > h->tick && wants_tick(s, store);
 }
 
 /* Starts or continues the policy's once-a-minute work (policy_tick()), if that work is due. The
@@ -381,7 +395,7 @@ static bool run_tick(struct service *s, struct store *store, uint64_t index, uin
 static bool run_due_work(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
-    if (policy_work_due_ms(s->policy, store) > time_ms) {
+    if (features_due_ms(s, store) > time_ms) {
         return false;
     }
     if (active_policy_missing(s) ||
@@ -394,7 +408,7 @@ static bool run_due_work(struct service *s, struct store *store, uint64_t index,
 static bool policy_work_is_due(const struct service *s, const struct store *store, uint64_t time_ms)
 {
     return expiry_due(store, time_ms) || policy_waiting_due(store) || tick_due(s, store, time_ms) ||
-           policy_work_due_ms(s->policy, store) <= time_ms;
+           features_due_ms(s, store) <= time_ms;
 }
 
 static uint64_t rest_ns(uint64_t worked_ns)
@@ -496,7 +510,7 @@ void housekeeping_schedule(struct service *s)
     }
     const struct store *store = cluster_store(s->cluster);
     uint64_t now = s->env->ops->wall_ms(s->env);
-    uint64_t work_due_ms = policy_work_due_ms(s->policy, store);
+    uint64_t work_due_ms = features_due_ms(s, store);
     if (work_due_ms <= now || upkeep_due(s, store, now)) {
         /* Run the work 1 ms after its rest. If the previous attempt failed, pause first to avoid a
          * busy loop. */
@@ -517,7 +531,7 @@ void housekeeping_schedule(struct service *s)
         wait_ms = until_work_ms;
     }
     uint64_t until_tick_ms = POLICY_TICK_MS - now % POLICY_TICK_MS;
-    if (until_tick_ms < wait_ms && policy_wants_tick(s->policy, store)) {
+    if (until_tick_ms < wait_ms && wants_tick(s, store)) {
         wait_ms = until_tick_ms;
     }
     s->env->ops->timer_start(h->timer, wait_ms);

@@ -22,6 +22,7 @@ local WEIGHTS = { live = 0, unsure = 1, contested = 2, behind = 3, waiting = 4, 
 ---@class SeenSign
 ---@field sign LifeSign
 ---@field runs? boolean Nil while the sign is fresh, but has not been renewed.
+---@field is_missed? boolean Its writer has begun, and written it, while this node's own signs paused.
 
 ---@class Rival: SeenSign
 ---@field fork? integer The last entry that both have.
@@ -95,9 +96,9 @@ end
 local function rival_of(other, record, me, declared)
     local sign = other.sign
     ---@type Rival
-    local rival = { sign = sign, runs = other.runs,
+    local rival = { sign = sign, runs = other.runs, is_missed = other.is_missed,
         mine = { declared = record.declared, is_copy = me.is_copy, is_new = record.is_new or me.is_restored,
-            is_restored = me.is_restored, is_established = me.is_established },
+            is_restored = me.is_restored },
         theirs = { declared = sign.declared, is_copy = sign.verdict == "copy",
             is_closed = sign.verdict == "behind" or sign.verdict == "replaced" } }
     if is_clone(sign, record, me) then
@@ -122,13 +123,16 @@ local function verdict_if(rival, me, runs)
     -- A stopped node's log in this node's own folder tells more, because a member that was put back catches up.
     local is_left_to_log = me.is_accepted or rival.sign.address == me.address and rival.sign.cluster == me.cluster
     rival.theirs.runs, rival.theirs.is_ahead = runs, rival.is_ahead and (runs or not is_left_to_log)
+    -- A snapshot with memory makes a running node as old as one that starts from an image.
+    rival.mine.is_established = me.is_established and (runs or not rival.is_missed)
     return decide(rival.mine, rival.theirs)
 end
 
 ---@param rival Rival
 ---@return Mandate
 local function mandate_beside(rival, me)
-    if rival.runs ~= nil or me.is_accepted then return verdict_if(rival, me, rival.runs) end
+    local is_vouched_for = me.is_accepted and not rival.is_missed -- All members may have gone back together.
+    if rival.runs ~= nil or is_vouched_for then return verdict_if(rival, me, rival.runs) end
     local if_running, if_stopped = verdict_if(rival, me, true), verdict_if(rival, me, false)
     if if_running == if_stopped or if_stopped == "behind" and if_running == "replaced" then return if_stopped end
     return if_running == "contested" and "unsure" or "waiting"

@@ -1,6 +1,6 @@
---- The rules for two clusters with one origin. docs/operate/copies.md has them as a table, in the same order.
+--- The rules for two clusters with one origin. docs/reference/recovery.md has them as a table, in the same order.
 
---- "behind" and "replaced" close the events, and the latter also sends nothing. "contested" holds the jobs.
+--- "behind" and "replaced" stop the cluster, and the latter lasts. "contested" holds the jobs.
 ---@alias Verdict "live"|"copy"|"contested"|"behind"|"replaced"
 
 --- What is known about one of the two, compared with the other.
@@ -14,7 +14,7 @@
 ---@field runs? boolean
 ---@field is_ahead? boolean It has clients' changes that the other lacks.
 ---@field has_moved? boolean It has changed its machine, address or cluster ID since they parted.
----@field is_established? boolean It has been found live since its start.
+---@field is_established? boolean It has been found live since its start, and has not missed the other's run.
 
 ---@param one MandateFacts
 ---@param other MandateFacts

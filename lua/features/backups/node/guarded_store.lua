@@ -56,6 +56,7 @@ end
 function Store:extend(key, body)
     self:permit(key)
     local stored = self.folder:find(key)
+    self:permit(key) -- The response may have shown by the store's clock that the machine has gone back.
     if stored and stored ~= body:sub(1, #stored) then return false end
     if stored ~= body then self.folder:put(key, body) end
     return true

@@ -10,12 +10,18 @@ local M = {}
 local LASTS_MS, SIGNS_PER_LIFE = 40000, 4
 local SOON_MS, ALERT_MS, POLL_SECONDS = 1000, 3600000, 0.02
 local CLOCK_ERROR_MS = 5000
+local LATE_MS = 2000 -- A sign that is overdue by more than this shows a pause.
 
 ---@class Sighting What the node has seen in one store.
 ---@field signs? table<string, LifeSign>
 ---@field times table<string, integer> The time of each writer's sign at the first reading.
 ---@field looked_ms? integer The node's uptime at the last attempt to read them.
 ---@field signed_ms? integer Likewise for writing its own.
+---@field signed_at? integer The store's time in its last sign, until the next one is overdue.
+---@field renews_ms? integer How long after that time the next one is due.
+---@field paused_at? integer That time, from then until the node has read the signs again.
+---@field pauses integer How often a sign has been overdue.
+---@field missed table<string, integer> The time of the sign of each writer that has begun during such a pause.
 ---@field signed? Verdict What its own says.
 ---@field was_idle? boolean It has no client's change since the start.
 ---@field serial integer See signs.key.
@@ -32,7 +38,7 @@ local CLOCK_ERROR_MS = 5000
 local is_stopping = false
 
 ---@return Sighting
-function M.new_sighting() return { times = {}, serial = 0, writes = 0 } end
+function M.new_sighting() return { times = {}, missed = {}, pauses = 0, serial = 0, writes = 0 } end
 
 local function lasts_ms(node) return node.config().archive.alive_for_ms or LASTS_MS end
 
@@ -59,6 +65,18 @@ function M.next_declaration(s)
     return at_ms
 end
 
+--- Returns how often the node's signs have paused. The machine may then have gone back to a snapshot with memory, which
+--- only the store's clock shows, so all that the node knows of the store may be outdated.
+---@param s OffsiteState
+---@return integer
+function M.pauses(s)
+    local seen = s.sighting
+    if seen.signed_at and s.store:time() > seen.signed_at + seen.renews_ms + LATE_MS then
+        seen.paused_at, seen.signed_at, seen.pauses = seen.paused_at or seen.signed_at, nil, seen.pauses + 1
+    end
+    return seen.pauses
+end
+
 -- ---- Reading ------------------------------------------------------------------------
 
 --- Version 0.6.0 leaves files, but no sign.
@@ -76,6 +94,8 @@ end
 --- Returns whether a sign's writer runs, or nil if only its next sign can show that.
 ---@param seen Sighting
 local function runs(node, seen, sign, me)
+    -- Its writer is a clone that runs, or this machine before it went back.
+    if seen.missed[signs.writer(sign)] == sign.at and signs.is_fresh(sign, nil, me.at) then return nil end
     -- Containers may also share their host name, so a renewal counts even if it seems to come from this system.
     local is_renewed = seen.times[signs.writer(sign)] ~= sign.at
     if is_renewed and signs.is_fresh(sign, nil, me.at) then return true end
@@ -107,13 +127,28 @@ local function note_neighbor(seen, me)
     seen.neighbor = neighbor
 end
 
+---@param seen Sighting
+---@param found table<string, LifeSign>
+local function note_missed(seen, found)
+    local is_known = {}
+    for _, sign in pairs(seen.signs) do is_known[signs.writer(sign)] = true end
+    for _, sign in pairs(found) do
+        local writer = signs.writer(sign)
+        if not is_known[writer] and sign.at > seen.paused_at then seen.missed[writer] = sign.at end
+    end
+end
+
 ---@param s OffsiteState
 local function read(node, s)
+    local pauses = M.pauses(s)
     local seen, found, record = s.sighting, signs.read(s.store), mandate.record(node)
     local status = node.status()
     local was_live = record.was_live or has_been_live(s, found, status.cluster)
     if s.is_dropped or not (was_live or status.ready) then return end
     for _, sign in pairs(not seen.signs and found or {}) do seen.times[signs.writer(sign)] = sign.at end
+    local may_be_outdated = M.pauses(s) > pauses -- The listing may be from before the pause.
+    if seen.paused_at then note_missed(seen, found) end
+    if not may_be_outdated then seen.paused_at = nil end
     if seen.is_blind then seen.back_ms, s.due_ms = status.uptime_ms, 0 end
     seen.signs, seen.is_restored = found, not was_live and signs.is_restored(status.applied)
     local me, others = own_sign(node, s), {}
@@ -124,7 +159,8 @@ local function read(node, s)
     if successor and successor.declared == 0 and successor.node ~= me.node then successor.declared = successor.since end
     for _, sign in pairs(found) do
         if sign.start ~= me.start and signs.is_related(sign, me) then
-            others[#others + 1] = { sign = sign, runs = runs(node, seen, sign, me) }
+            others[#others + 1] = { sign = sign, runs = runs(node, seen, sign, me),
+                is_missed = seen.missed[signs.writer(sign)] == sign.at }
         end
     end
     mandate.judge(node, { cluster = me.cluster, node = me.node, address = me.address, index = me.index,
@@ -158,7 +194,10 @@ end
 ---@param s OffsiteState
 function M.watch(node, s)
     local seen, uptime_ms, pause_ms = s.sighting, node.status().uptime_ms, lasts_ms(node)
-    if mandate.is_waiting() or not (seen.signs or seen.is_blind) then
+    M.pauses(s)
+    if seen.paused_at and not seen.is_blind then
+        pause_ms = 0
+    elseif mandate.is_waiting() or not (seen.signs or seen.is_blind) then
         pause_ms = mandate.is_accepted(node) and not seen.is_blind and 0 or SOON_MS
     elseif uptime_ms < ALERT_MS or mandate.name() ~= "live" then
         pause_ms = pause_ms // SIGNS_PER_LIFE
@@ -202,7 +241,9 @@ local function write(node, s, verdict)
     sign.verdict, sign.stopped = verdict, is_stopping or verdict ~= "live" and verdict ~= "contested" or nil
     seen.is_restored, record.signed = false, verdict ~= "copy" and sign.start or nil
     mandate.save(node)
+    M.pauses(s)
     put(s, sign)
+    seen.signed_at, seen.renews_ms = not sign.stopped and sign.at or nil, sign.lasts_ms // SIGNS_PER_LIFE
     seen.was_idle = is_idle(sign)
     seen.signed, seen.signs[signs.key(sign, seen.serial)] = verdict, sign
 end

@@ -8,8 +8,11 @@ local records = require "features.backups.mandate.record"
 local M = {}
 
 local WAIT_MS, SAVE_MS = 5000, 1000
-local GATES = { live = "open", behind = "open", unsure = "no jobs", contested = "no jobs", waiting = "waiting",
-    replaced = "shut", copy = "shut" }
+local GATES = { live = "open", unsure = "no jobs", contested = "no jobs", waiting = "waiting", behind = "stopped",
+    replaced = "stopped", copy = "shut" }
+
+--- Returns whether the cluster has found changes that it lacks, and whether this node's archive has them.
+---@alias LaterChanges fun(node: table): boolean, boolean
 
 local record, saved_text, saved_ms = records.from(nil), "", 0
 local judgement = { mandate = "live", rivals = {} } ---@type Judgement
@@ -19,6 +22,7 @@ local is_provisional = false -- That file only keeps a trial a copy while `promo
 local is_starting, has_begun, held_until_ms, scanned, gate_text = false, false, 0, 0, ""
 local ready_ms ---@type integer? The uptime at which the starting node was first ready.
 local doubt_ends_ms = 0 -- The uptime at which the sign expires because of which the node waits.
+local later_changes ---@type LaterChanges
 
 --- Returns how long a start and a stop wait for the store.
 ---@param node table The functions that C provides to built-in commands.
@@ -138,14 +142,14 @@ local function gate_of_start(node)
     return is_starting and "waiting" or "open"
 end
 
-local function pass_on(node, gate, waits_for_writes)
+local function pass_on(node, gate, waits_for_writes, has_no_archive)
     local name = judgement.mandate
     local is_undecided = is_starting and name == "live"
     local flags = { is_copy = copy_since ~= nil or is_trial(node),
         copy_since = not is_provisional and copy_since or nil,
         pauses_archive = (is_undecided or name == "waiting") and not (has_begun and record.was_live),
         waits = is_undecided or name == "waiting" or waits_for_writes, is_unsure = name == "unsure",
-        is_contested = name == "contested", is_replaced = name == "replaced" }
+        is_contested = name == "contested", is_replaced = name == "replaced", has_no_archive = has_no_archive }
     local text = gate .. json.encode(flags)
     if text ~= gate_text then node.gate(gate, flags) end
     gate_text = text
@@ -157,10 +161,17 @@ end
 function M.set_gate(node, status)
     local gate = is_starting and judgement.mandate == "live" and gate_of_start(node) or GATES[judgement.mandate]
     status = status or node.status()
-    pass_on(node, gate, status.role == "leader" and status.uptime_ms < held_until_ms)
+    local is_comparing = status.uptime_ms < held_until_ms
+    local is_behind, is_in_archive = later_changes(node)
+    if is_behind and not copy_since then
+        gate = "stopped"
+    elseif is_comparing and gate == "open" then
+        gate = "no jobs"
+    end
+    pass_on(node, gate, is_comparing and status.role == "leader", gate == "stopped" and is_in_archive)
 end
 
---- Makes the writes of other tasks and of clients wait. A leader is not ready meanwhile.
+--- Makes jobs, and the writes of other tasks and of clients, wait. A leader is not ready meanwhile.
 ---@param node table
 ---@param ms integer 0 ends the wait.
 function M.hold_writes(node, ms)
@@ -198,13 +209,15 @@ end
 
 --- Reads the node's files. Call it while the node starts, because it blocks.
 ---@param node table
-function M.load(node)
+---@param find_later_changes LaterChanges
+function M.load(node, find_later_changes)
     local profile = node.config()
+    later_changes = find_later_changes
     copy_since, saved_machine = node.saved_number "copy", node.saved_number "machine"
     record = records.from(select(2, pcall(json.decode, node.saved_text(records.FILE))))
     is_starting = profile.archive ~= nil and profile.master_key ~= nil and not profile.trial
     M.forget_signs()
-    pass_on(node, is_starting and M.name() == "live" and "waiting" or GATES[M.name()], false)
+    pass_on(node, is_starting and M.name() == "live" and "waiting" or GATES[M.name()], false, false)
 end
 
 --- Ends the wait of a start, because the store has responded or failed.

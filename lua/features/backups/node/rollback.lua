@@ -1,7 +1,7 @@
 --- Notices that the cluster was put back from an earlier copy, because a node's archive or the off-site store has
 --- a client's change that the cluster lacks, or a cluster that has replaced it. It would sell those seats again, so it
---- closes its events. From then on, it leaves the history in the store alone. After a start, a leader's writes wait for
---- that comparison.
+--- closes its events, and node/mandate.lua stops it. From then on, it leaves the history in the store alone. After a
+--- start, or a snapshot with memory, a leader's writes wait for that comparison.
 ---
 --- A node that was put back alone gets those entries from the leader, so every comparison first lets it catch up.
 -- luacheck: read globals json log now sleep usher
@@ -33,6 +33,7 @@ local has_started, is_holding, has_failed = false, false, false
 local is_overruling = false -- A person has promoted the node, and the store may still have a rival's history.
 local archive_search ---@type "running"|"done"|nil The search for a successor, which runs once.
 local found ---@type RollbackMark? What this node has found.
+local is_in_archive = false -- It has found that in its own archive, which it therefore no longer writes.
 
 --- Returns what any node has found, once the events are closed.
 ---@param node table
@@ -46,6 +47,9 @@ end
 ---@param node table
 ---@return boolean
 function M.is_closed(node) return not is_overruling and (M.mark(node) or found) ~= nil end
+
+---@type LaterChanges
+function M.later_changes(node) return M.is_closed(node), is_in_archive end
 
 ---@param cause Rival
 local function running_rival(cause)
@@ -103,10 +107,10 @@ end
 ---@param node table
 ---@param reopens boolean Whether to open the events too.
 function M.withdraw(node, reopens)
-    found = nil
-    node.close_ledger()
+    found, is_in_archive = nil, false
     if not M.mark(node) then return end
     call("carry-step", json.encode { action = "withdraw", items = { {} } })
+    mandate.set_gate(node)
     repeat until not (reopens and call("reopen-sales").next)
     node.read()
 end
@@ -139,6 +143,7 @@ local function report(node, last, options, machine)
         found = { cluster = status.cluster, restore = options, last = last,
             since = now(), index = at_start.log_index, machine = machine }
     end
+    mandate.set_gate(node)
     close_sales(node)
 end
 
@@ -212,12 +217,10 @@ function M.tick(node)
         if not (found or M.mark(node)) then compare_members(node) end
         return close_sales(node)
     end
+    is_in_archive = true
     -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
     local history = was_alone and "" or " --history " .. shell_word(node.status().address)
     report_archive(node, at_start.index, ("--until %d%s"):format(at_start.index, history), node.status().cluster)
-    if M.problem(node) then -- This node no longer archives, so the advised restore could lose whatever it accepts.
-        node.close_ledger(MESSAGE, "follow the advice of `doctor` before any money moves")
-    end
 end
 
 -- ---- The store ----------------------------------------------------------------------
@@ -414,16 +417,20 @@ local function can_compare(node)
 end
 
 --- Calls `run_round`, which leads to `compare_store` if there is a store. Until the first call with a leader has done
---- that, other writes wait. The time without a leader does not count toward their limit.
+--- that, other writes wait. They wait again while the signs suggest a put-back. The time without a leader does not
+--- count toward their limit.
 ---@param node table
 ---@param run_round fun(node: table, is_urgent?: boolean)
 function M.guard_round(node, run_round)
-    if has_started or not node.archive() then return run_round(node) end
+    if has_started and not may_be_put_back() or not node.archive() then return run_round(node) end
     local wait_ms, began_ms = mandate.wait_ms(node), node.status().uptime_ms
     local deadline = began_ms + wait_ms
     mandate.hold_writes(node, wait_ms)
-    if was_alone == nil then was_alone = #node.members() == 1 and select(2, node.archive()).log_index > 0 end
-    downloads.clear(node)
+    has_started = false
+    if was_alone == nil then
+        was_alone = #node.members() == 1 and select(2, node.archive()).log_index > 0
+        downloads.clear(node)
+    end
     while not can_compare(node) and node.status().uptime_ms < deadline do
         local status = node.status()
         if status.leader == "" or may_be_put_back() then
@@ -438,7 +445,7 @@ function M.guard_round(node, run_round)
     M.tick(node)
     run_round(node, true)
     if is_holding and may_be_put_back() then -- The round was the first to read the signs.
-        has_started, is_holding = false, false
+        is_holding = false
         return M.guard_round(node, run_round)
     end
     M.release(node)

@@ -24,6 +24,7 @@ local HEADER_BYTES = offsite_files.HEADER_BYTES
 ---@field store GuardedStore
 ---@field remote? table<string, OffsiteFile> What the store has.
 ---@field listed_ms integer
+---@field pauses integer See lookout.pauses, at the time of that listing.
 ---@field is_compared? boolean Whether that listing has been searched for history that the cluster lacks.
 ---@field compared? table<string, integer> The sizes of the files that have been compared. Nil before the first time.
 ---@field aside_index? integer The store has the log of a cluster that was put back up to this entry, set aside.
@@ -64,8 +65,8 @@ local send = s3.paced(s3.patient(send_once, sleep_ms), sleep_ms, function() retu
 
 local function read(node, ...)
     local bytes, message, code = node.read_archive(...)
-    local has_expired = ... ~= nil and code == "NOTFOUND" -- The archiver has deleted the file since it was listed.
-    return bytes or error({ message = "cannot read the archive: " .. message, has_expired = has_expired }, 0)
+    local is_outdated = ... ~= nil and code == "NOTFOUND" -- The archiver has deleted the file since it was listed.
+    return bytes or error({ message = "cannot read the archive: " .. message, is_outdated = is_outdated }, 0)
 end
 
 --- Returns the files of the archive in order, each with its size in `bytes`. A file from before the profile had a key
@@ -279,10 +280,12 @@ local function run_round(node, s)
     local lone_history = lone_history_problem(node)
     if lone_history then return lone_history end
     look_for_base(s)
-    if not s.remote or math.abs(now() - s.listed_ms) > RELIST_MS or s.judged ~= judged_text() then
+    local pauses = lookout.pauses(s)
+    local is_old = math.abs(now() - s.listed_ms) > RELIST_MS or pauses > s.pauses
+    if not s.remote or is_old or s.judged ~= judged_text() then
         lookout.look(node, s) -- It comes first, because requests wait until it has succeeded or failed.
         s.judged = judged_text()
-        s.remote, s.listed_ms, s.is_compared = offsite_files.list(s.store), now(), false
+        s.remote, s.listed_ms, s.pauses, s.is_compared = offsite_files.list(s.store), now(), pauses, false
     elseif not s.sighting.signs or s.is_waiting and not mandate.problem(node) then
         lookout.look(node, s)
     end
@@ -325,16 +328,22 @@ local function is_same(a, b)
     return a.url == b.url and a.region == b.region and a.key_id == b.key_id and a.secret == b.secret
 end
 
+--- Returns why the node must not change the store's history, or nil.
+---@param s OffsiteState
+local function objection(node, s)
+    local problem = lone_history_problem(node) or mandate.problem(node) or rollback.problem(node)
+    local is_outdated = lookout.pauses(s) > s.pauses
+    if problem or s.compared and not is_outdated then return problem end
+    return { code = "CONFLICT", hint = "run `backup-offsite`", is_outdated = is_outdated,
+        message = "this node has not compared the store with its own history yet" }
+end
+
 local function new_state(node, account)
-    local s = { account = account, since_ms = now(), listed_ms = 0, due_ms = 0, retry_ms = ROUND_MS, index = 0,
-        base_index = 0, rounds = 0, sweep = { doomed = {}, keep_ms = node.config().archive.keep_ms },
+    local s = { account = account, since_ms = now(), listed_ms = 0, pauses = 0, due_ms = 0, retry_ms = ROUND_MS,
+        index = 0, base_index = 0, rounds = 0, sweep = { doomed = {}, keep_ms = node.config().archive.keep_ms },
         sighting = lookout.new_sighting(), rewrites = { count = 0 },
         is_closed = function() return rollback.is_closed(node) end }
-    s.store = guarded_store.new(s3.open(account, send, now), function()
-        return lone_history_problem(node) or mandate.problem(node) or rollback.problem(node) or not s.compared and {
-            code = "CONFLICT", hint = "run `backup-offsite`",
-            message = "this node has not compared the store with its own history yet" } or nil
-    end)
+    s.store = guarded_store.new(s3.open(account, send, now), function() return objection(node, s) end)
     return s
 end
 
@@ -383,7 +392,7 @@ function M.tick(node, is_urgent)
     s.is_running = true
     repeat
         ok, failure = pcall(run_round, node, s)
-    until ok or not (type(failure) == "table" and rawget(failure, "has_expired"))
+    until ok or not (type(failure) == "table" and rawget(failure, "is_outdated"))
     if not ok and type(failure) ~= "table" then failure = { message = tostring(failure) } end
     if failure and not s.failure then
         log.warn("off-site backups fail, and will be tried again: " .. failure.message)
@@ -401,9 +410,9 @@ end
 function M.keep_alive(node)
     local s = M.state(node)
     if not s then return end
-    local before = judged_text()
+    local before, pauses = judged_text(), s.sighting.pauses
     lookout.watch(node, s)
-    if judged_text() ~= before then s.due_ms = 0 end
+    if judged_text() ~= before or s.sighting.pauses > pauses then s.due_ms = 0 end
     -- A round says first where a contested node keeps its files.
     if mandate.contest() and s.sighting.signed ~= "contested" and not s.failure then return end
     lookout.sign(node, s, s.is_waiting == false and (s.compared or s.failure) ~= nil and not s.sighting.is_blind)

@@ -79,7 +79,7 @@ void monitoring_ready(struct http_exchange *x)
     } else {
         struct cluster_status st;
         cluster_status(c, &st);
-        if ((leader_mandate(h, &st) & MANDATE_NO_LEDGER) != 0) {
+        if ((leader_mandate(h, &st) & MANDATE_NO_ARCHIVE) != 0) {
             put_reason(&reasons, "the leader lacks later changes, and takes no payments");
         }
         /* `waiting` and `leader` are strings, which are empty if there is nothing to report. */

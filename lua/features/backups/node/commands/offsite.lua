@@ -10,7 +10,7 @@ local POLL_SECONDS, TIMEOUT_MS = 0.1, 60000
 
 local every_ms = node.every or function(_, _, _) end -- The reference generator loads this file without a node.
 
-if node.gate then mandate.load(node) end
+if node.gate then mandate.load(node, rollback.later_changes) end
 every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_start = true })
 every_ms(250, function() mandate.tick(node) end, { at_start = true })
 every_ms(250, function() uploader.keep_alive(node) end)

@@ -89,9 +89,10 @@ local function prepare(ctx, req)
         reject("CONFLICT", "this copy has no settings for the off-site store, so it cannot check on the original",
             "give it the original's `offsite.*` with `usher settings-set`, and promote it then")
     end
-    -- Its jobs may stem from tests, or the original may have run them. A member that has missed the promotion of the
-    -- others has no leader.
-    if mandate.is_copy() and not (req.force and node.status().leader == "") then
+    -- A copy's jobs may stem from tests, or the original may have run them. Those of a stopped cluster would refund the
+    -- orders that it lacks. A member that has missed the promotion of the others has no leader.
+    local may_do_harm = mandate.is_copy() or closure and req.force
+    if may_do_harm and not (req.force and node.status().leader == "") then
         local is_paused, message, code, hint = usher.call("usher:jobs", "pause")
         if not is_paused then reject(code, message, hint) end
     end
