@@ -28,4 +28,28 @@ return {
         from = "if me.is_new and other.runs and not other.is_closed then", to = "if false then",
         spec = "spec/unit/backups/mandate_spec.lua", case = "machines", seconds = SECONDS,
     },
+    {
+        name = "behind-keeps-gate-open", breaks = "a cluster that knows that it is behind tells buyers nothing",
+        file = "lua/features/backups/node/mandate.lua",
+        from = "if is_behind and not copy_since then", to = "if false then",
+        spec = "spec/functional/backups/stopped_spec.lua", case = "sends nothing", seconds = SECONDS,
+    },
+    {
+        name = "stopped-gives-out-seats", breaks = "a cluster that knows that it is behind sells nothing",
+        file = "src/service/requests/batch_fill.c",
+        from = "while (!gives && reader_left(&r) > 0) {", to = "while (gives && reader_left(&r) > 0) {",
+        spec = "spec/functional/backups/stopped_spec.lua", case = "sells nothing", seconds = SECONDS,
+    },
+    {
+        name = "pause-goes-unnoticed", breaks = "a snapshot with memory is a put-back",
+        file = "lua/features/backups/node/lookout.lua",
+        from = "if seen.paused_at then note_missed(seen, found) end", to = "",
+        spec = "spec/functional/backups/clones_spec.lua", case = "sells no seat again", seconds = SECONDS,
+    },
+    {
+        name = "sender-goes-by-name", breaks = "a client's change counts whatever its user is called",
+        file = "src/cluster/core/client_changes.c",
+        from = "if (tx->sender != SENDER_UNKNOWN) {", to = "if (tx->sender == SENDER_NODE) {",
+        spec = "spec/functional/backups/clones_spec.lua", case = "named like", seconds = SECONDS,
+    },
 }

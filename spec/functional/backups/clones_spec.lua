@@ -101,6 +101,23 @@ describe("a server with an off-site store", function()
         end
     end)
 
+    it("notices that it has lost the change of a user who is named like the node's own work", function()
+        local image, path = new_machine(), live.dir .. "/config.lua"
+        live:stop()
+        local users = 'users = { jobs = { password = "pw", access = "admin" } }, '
+        files.write(path, (files.read(path):gsub("master_key", users .. "%0")))
+        live.env.USHER_USER, live.env.USHER_PASSWORD = "jobs", "pw"
+        copy_disk(live, image)
+        start(live)
+        live:must("close-event", "1")
+        await(live, '"index"', "backup-offsite", "-w", "json")
+        live:stop()
+        shell("rm", "-r", live.dir .. "/data", live.dir .. "/archive")
+        copy_disk(image, live)
+        start(live)
+        await(live, "restore +error", "doctor")
+    end)
+
     it("stays live if its clone has started first", function()
         live:stop()
         local m = clone()

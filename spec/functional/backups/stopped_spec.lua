@@ -86,7 +86,7 @@ describe("a cluster that lacks changes that the off-site store has", function()
         finally(function() client:close() end)
         for _, words in ipairs { { "pay", unpaid, "--method", "cash" }, { "cancel", unpaid }, { "confirm", held },
             { "book", "free", "dan", "A3" }, { "hold", "free", "dan", "A3" }, { "move", booked, "A3" } } do
-            assert.matches("^NOTREADY .*sells nothing", select(2, client:call(table.unpack(words))))
+            assert.matches("^NOTREADY .*sells nothing", (select(2, client:call(table.unpack(words)))))
         end
     end)
 

@@ -60,7 +60,8 @@ local function look(w, node, has_waited)
     for start, found in pairs(w.signs) do
         local runs = not (found.stopped or found.is_old) and (has_waited or nil)
         if may_renew and found.is_old and not found.stopped then runs = nil end
-        seen[#seen + 1] = start ~= start_of(node) and { sign = found, runs = runs } or nil
+        seen[#seen + 1] = start ~= start_of(node)
+            and { sign = found, runs = runs, is_missed = (node.missed or {})[start] == found.at } or nil
     end
     table.sort(seen, function(a, b) return a.sign.start < b.sign.start end)
     local result = judge(node.record, { cluster = node.cluster, node = node.id, address = node.address,
@@ -99,14 +100,19 @@ local function stop(w, node)
     node.runs, w.was_off = false, w.was_off or node == w[w.real]
 end
 
+local function aged(found)
+    local old = { is_old = true }
+    for name, value in pairs(found) do old[name] = value end
+    return old
+end
+
 --- Lets the fresh signs expire or be renewed. `first` looks first.
 function M.wait(w, first)
     local order = { w[first], w[first == "a" and "b" or "a"] }
     for id, found in pairs(w.signs) do
         local is_renewed = w.a.runs and start_of(w.a) == id or w.b.runs and start_of(w.b) == id
         if w.is_down or not is_renewed then
-            w.signs[id] = { is_old = true }
-            for name, value in pairs(found) do w.signs[id][name] = value end
+            w.signs[id] = aged(found)
         end
     end
     for _ = 1, 3 do
@@ -115,7 +121,8 @@ function M.wait(w, first)
 end
 
 local function clone(w)
-    w.was_off = not w.a.runs or not w.signs[start_of(w.a)] or w.signs[start_of(w.a)].is_old and not w.is_down
+    local own = w.signs[start_of(w.a)]
+    w.was_off = not w.a.runs or not own or own.stopped or own.is_old and not w.is_down
     w.b, w.is_declared = copy(w.a), false -- Both have the declarations so far.
     if not w.is_container then w.b.address, w.b.record.has_moved = "b", true end
 end
@@ -148,6 +155,16 @@ M.STEPS = {
         w.a = copy(w.image())
         start(w, "a")
     end },
+    { "put back a with its memory", always, function(w)
+        w.has_lost_declaration = w.has_lost_declaration or w.a.record.declared > 0
+        w.a, w.was_off = copy(w.memory()), true
+        w.a.missed, w.has_lost_sign = {}, w.has_lost_sign or (w.signs[start_of(w.a)] or w.a.record).changed > 0
+        for id, found in pairs(w.signs) do
+            w.a.missed[id] = found.at
+            if not (w.b.runs and id == start_of(w.b)) then w.signs[id] = aged(found) end
+        end
+        look(w, w.a, false)
+    end },
 }
 
 for _, name in ipairs { "a", "b" } do
@@ -177,7 +194,7 @@ for _, name in ipairs { "a", "b" } do
     end)
 end
 
---- Returns a world in which the server has just started, after an image of it was made.
+--- Returns a world in which the server has just started, between an image and a snapshot with memory.
 ---@param is_container boolean Whether both machines look the same, and have the same address.
 ---@param reached fun(mandate: Mandate)
 function M.new(is_container, reached)
@@ -190,6 +207,8 @@ function M.new(is_container, reached)
     function w.image() return image end
     w.signs, w.was_off = {}, false
     start(w, "a")
+    local memory = copy(w.a)
+    function w.memory() return memory end
     return w
 end
 

@@ -21,6 +21,8 @@ local function broken_law(w)
     end
     -- The facts cannot tell in these cases, which docs/operate/copies.md lists.
     if w.looks_moved or w.has_lost_declaration or not real.runs or worlds.lacks(real, w.real_sales) then return nil end
+    -- A process that goes back overwrites its own sign, which was all that said whose sales the store has.
+    if w.has_lost_sign and real.is_closed and worlds.lacks(real, w.stored[real.cluster] or {}) then return nil end
     if not worlds.sells(real) or real.is_copy then return "law 16: the live cluster has stopped selling" end
     if acts(other) then return "law 16: the other one acts beside the live cluster" end
     if not acts(real) and (w.is_declared or not w.is_container) then
