@@ -29,9 +29,13 @@ local function key_file(profile)
     return path, key
 end
 
+local function former_keys(path)
+    return (native.file_kind(path .. ".former") and native.read_text(path .. ".former") or ""):gmatch "[^\r\n]+"
+end
+
 local function store_key(path, old, new)
     local former, target = { old }, native.absolute_path(path) or path
-    for key in (native.file_kind(path .. ".former") and native.read_text(path .. ".former") or ""):gmatch "[^\r\n]+" do
+    for key in former_keys(path) do
         if key ~= old and #former < FORMER_KEYS_MAX then former[#former + 1] = key end
     end
     replace_file(path .. ".former", table.concat(former, "\n") .. "\n", target)
@@ -57,7 +61,23 @@ local function new_master_key(o, is_under_way)
     return master
 end
 
---- Reloads the nodes, and returns the address of one that has the key. Nodes on one machine share its file.
+--- Returns whether `new` continues the replacement that is under way. Another node then has it, or still has a key that
+--- this machine has replaced.
+---@param keys table The response of `encrypt-again --check`.
+local function is_next_key(o, keys, path, old, new)
+    local is_in_use = { [keys.key] = true }
+    for _, address in ipairs(keys.other_keys) do
+        is_in_use[call(o, { address }, "encrypt-again", "--check").key] = true
+    end
+    if new ~= old then return is_in_use[recovery_key.id_of(new)] end
+    for key in former_keys(path) do
+        if is_in_use[recovery_key.id_of(key)] then return true end
+    end
+    return false
+end
+
+--- Reloads the nodes, and returns the address of one that has the key, and those that lack it. Nodes on one machine
+--- share its file.
 local function reload(o, master)
     local reloaded = {}
     for _, address in ipairs(o.addresses) do
@@ -66,7 +86,8 @@ local function reload(o, master)
         if problem then program.note(("%s was not reloaded: %s"):format(address, problem.message)) end
     end
     for _, address in ipairs(reloaded) do
-        if call(o, { address }, "encrypt-again", "--check").key == recovery_key.id_of(master) then return address end
+        local keys = call(o, { address }, "encrypt-again", "--check")
+        if keys.key == recovery_key.id_of(master) then return address, keys.other_keys end
     end
     program.fail("CONFLICT", "no node has read the new key, so the old recovery key still applies",
         "run `usher replace-recovery-key --recovery-key FILE` on a node's machine")
@@ -76,10 +97,19 @@ end
 return function(o)
     local path, old = key_file(native.load_profile(o.file, o.profile))
     cluster.resolve(o)
-    local master = new_master_key(o, call(o, o.addresses, "encrypt-again", "--check").other_keys[1])
+    local keys = call(o, o.addresses, "encrypt-again", "--check")
+    local master = new_master_key(o, keys.other_keys[1])
+    if keys.other_keys[1] and not is_next_key(o, keys, path, old, master) then
+        program.fail("BADARG", "that is not the new recovery key that another machine has, so nothing was changed",
+            "give the key that this command has printed on the first machine")
+    end
     if master ~= old then store_key(path, old, master) end
-    local address = reload(o, master)
-    if master ~= old then program.say "This machine has the new key." end
+    local address, remaining = reload(o, master)
+    if master ~= old or remaining[1] then program.say "This machine has the new key." end
+    if remaining[1] then
+        return program.say(("To finish, run `usher replace-recovery-key` on the machine of %s, and give it that key.")
+            :format(table.concat(remaining, " and of ")))
+    end
     local result = call(o, { address }, "encrypt-again")
     program.say(("Encrypted %s again, and wrote the full backup %s%s."):format(
         program.counted(result.secrets, "secret"), result.backup,

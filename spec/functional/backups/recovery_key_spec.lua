@@ -100,11 +100,19 @@ describe("a new recovery key", function()
         assert.equal(before, files.read(key_file(1)))
         c:must(1, "remove-node", c.nodes[3].address)
 
-        local _, out = run(1, "replace-recovery-key")
-        assert.matches("CONFLICT .*another master key: " .. c.nodes[2].address, out)
-        assert.matches("This machine has the new key", out)
+        local status, out = run(1, "replace-recovery-key")
+        assert.equal(0, status, out)
+        assert.matches("This machine has the new key.*To finish.* " .. c.nodes[2].address, out)
+        files.write(c.dir .. "/other-words",
+            (select(3, process.run { cluster.usher, "config", "recovery-key" }):match(RECOVERY_KEY)))
+        for _, wrong in ipairs { "/other-words", "/first-words" } do
+            assert.matches("^BADARG .*not the new recovery key",
+                select(2, run(2, "replace-recovery-key", "--recovery-key", c.dir .. wrong)))
+            assert.equal(before, files.read(key_file(2)))
+        end
         assert.matches("^BADARG .*%-%-recovery%-key", select(2, run(2, "replace-recovery-key")))
         local new = master_key(out:match(RECOVERY_KEY))
+        assert.equal(0, (run(1, "replace-recovery-key", "--recovery-key", c.dir .. "/words")))
         assert.matches("Encrypted 1 secret again",
             select(2, run(2, "replace-recovery-key", "--recovery-key", c.dir .. "/words")))
         c:must(2, "book", "1", "cy", "A3")

@@ -32,7 +32,7 @@ local function replace_key(v)
         local status, out, err = v:usher(i, "replace-recovery-key", table.unpack(options))
         if i == 1 then v:write_down(assert(out:match(("%w%w%w%w"):rep(8, "%-")), out .. err)) end
         options = { "--recovery-key", v.dir .. "/recovery-key" }
-        assert(status == 0 or i < v.n, out .. err)
+        assert(status == 0, out .. err)
     end
 end
 
