@@ -339,6 +339,15 @@ describe("the check that tickets can be sold", function()
                 c:must(1, "plugin", "disable", "acme")
                 await ""
             end)
+
+            it("does not blame it for a test payment on a copy, which reaches no provider", function()
+                c:stop(1)
+                c:start(1, "--copy")
+                c:ready()
+                pay_in_mood("forbidding", "ole", 503)
+                assert.equal(503, (pay "pia"))
+                assert_quiet()
+            end)
         end)
     end)
 

@@ -89,6 +89,7 @@ local function check_payments(view, offers, queues)
     local node, problems = view.node, {}
     local failures = node.stored(payment_keys.checkout_failures.key) or {}
     provider_pings.use(offers)
+    if view.is_copy or node.gate() == "stopped" then return nil end -- It reaches no provider, as another check says.
     if view.pings then provider_pings.refresh(node, "doctor") end
     for _, offer in ipairs(offers) do
         problems[#problems + 1] = payment_problem(node, offer.plugin, queues, failures[offer.plugin])
