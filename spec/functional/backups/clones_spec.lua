@@ -106,16 +106,16 @@ describe("a server with an off-site store", function()
         live:stop()
         local users = 'users = { jobs = { password = "pw", access = "admin" } }, '
         files.write(path, (files.read(path):gsub("master_key", users .. "%0")))
-        live.env.USHER_USER, live.env.USHER_PASSWORD = "jobs", "pw"
+        live.env.USHER_PASSWORD = "pw"
         copy_disk(live, image)
         start(live)
-        live:must("close-event", "1")
-        await(live, '"index"', "backup-offsite", "-w", "json")
+        live:must("close-event", "1", "--user", "jobs")
+        await(live, '"index"', "backup-offsite", "-w", "json", "--user", "jobs")
         live:stop()
         shell("rm", "-r", live.dir .. "/data", live.dir .. "/archive")
         copy_disk(image, live)
         start(live)
-        await(live, "restore +error", "doctor")
+        await(live, "restore +error", "doctor", "--user", "jobs")
     end)
 
     it("stays live if its clone has started first", function()

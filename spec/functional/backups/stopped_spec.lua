@@ -85,7 +85,7 @@ describe("a cluster that lacks changes that the off-site store has", function()
         local client = assert(resp.connect(tonumber(m.address:match "%d+$"), 30)) -- The command line would retry.
         finally(function() client:close() end)
         for _, words in ipairs { { "pay", unpaid, "--method", "cash" }, { "cancel", unpaid }, { "confirm", held },
-            { "book", "free", "dan", "A3" }, { "hold", "free", "dan", "A3" }, { "move", booked, "A3" } } do
+            { "book", "free", "dan", "A3" }, { "hold", "free", "dan", "A3" }, { "move", booked, "A1", "A3" } } do
             assert.matches("^NOTREADY .*sells nothing", (select(2, client:call(table.unpack(words)))))
         end
     end)
