@@ -7,6 +7,7 @@ local NIGHT = { attributes = { tour = "winter" } }
 local SETUPS = {
     airline = { rows = { "1 economy: ..." }, areas = { { name = "ECONOMY", category = "economy", capacity = 4 } },
         types = { "child" }, accept = { ["check-in"] = "only check-in assigns seats" } },
+    demand = { accept = { ["price:move"] = "a move within a category refunds the difference of today's prices" } },
     festival = { areas = { { name = "FIELD", category = "field", capacity = 20 },
         { name = "CAMP", category = "camp", capacity = 5 } } },
     restaurant = { charts = { room = { rows = { { name = "T", seats = { { label = "T1", table = "1" },
