@@ -88,7 +88,7 @@ foreach(language ${languages})
 endforeach()
 
 # In the light scripts, shop/light.js replaces these modules, and so everything that only they import.
-foreach(module order/order.js order/ticket.js programme/days.js plugin_page.js room/room.js)
+foreach(module order/order.js order/ticket.js programme/days.js plugin_page.js room/room.js way_out.js)
   file(WRITE ${copy}/shop/${module} "export * from '${copy}/shop/light.js';\n")
 endforeach()
 # They also lack the texts that only those modules show. The remaining code has neither the whole key of such a text,
@@ -98,11 +98,12 @@ file(READ ${copy}/minified light_code)
 # A template that has a first word makes only keys with that word, whatever its last word is.
 string(REGEX REPLACE "(`[a-z]+-)[$]{[a-zA-Z_$.]+}[a-z-]*`" "\\1`" light_code "${light_code}")
 file(READ ${copy}/shop/words/en.js english)
-string(REGEX MATCHALL "\n\"[a-z][A-Za-z -]+\"" keys "${english}")
+string(REGEX MATCHALL "\n\"[a-z][A-Za-z ()-]+\"" keys "${english}")
 list(TRANSFORM keys REPLACE "[\n\"]" "")
+list(TRANSFORM keys REPLACE "[()]" ".") # The keys become parts of patterns.
 foreach(key ${keys})
   string(REGEX MATCH "^[a-z]+" first ${key})
-  string(REGEX MATCH "[A-Za-z]+$" last ${key})
+  string(REGEX MATCH "[A-Za-z]+[.]?$" last ${key})
   if(light_code MATCHES "\"${key}\"|`${first}-|\"${first}-([a-z-]*-)?\"|[}\"]-([a-z-]*-)?${last}[`\"]")
     list(REMOVE_ITEM keys ${key})
   endif()

@@ -2,15 +2,14 @@
 import { locale, translate } from "./text.js";
 
 /** The texts that the server uses as tokens, and the names that a new price list proposes. Any other text is the venue's own. */
-const TOKENS = new Map([["adjustment", "adjustment"], ["retained", "retained"], ["Booking fee", "booking-fee"], ["VAT", "vat"],
-    ["Free ticket", "free-ticket"], ["Cancellation fee", "cancellation-fee"], ["Change fee", "change-fee"],
-    ["Non-refundable difference", "kept-difference"]]);
+const TOKENS = ["adjustment", "retained", "Booking fee", "VAT", "Free ticket", "Cancellation fee", "Change fee",
+    "Non-refundable difference"];
 
 /** Returns the label of a fee, discount, tax or item, such as "Booking fee" or "2 × Programme".
  * @param {{ text?: string, item?: string, count?: number, rate?: number }} line */
 export function lineText({ text = "", item, count, rate }) {
     if (item) return `${count} × ${text}`;
-    const name = TOKENS.has(text) ? translate(`line-${TOKENS.get(text)}`) : text;
+    const name = TOKENS.includes(text) ? translate(`line-${text.toLowerCase().replaceAll(" ", "-")}`) : text;
     return rate ? `${name} ${(rate / 100000).toLocaleString(locale(), { style: "percent", maximumFractionDigits: 3 })}` : name;
 }
 

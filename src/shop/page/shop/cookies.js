@@ -1,10 +1,9 @@
 /* The shop in a browser that keeps no cookie for it. Every request then comes from a new guest, who could hold a seat but
  * never pay for it. Most versions of Safari are like that in a frame of another site, so the buyer leaves the frame. */
 import { request } from "../shared/api.js";
-import { fill, h } from "../shared/dom.js";
+import { h } from "../shared/dom.js";
 import { translate } from "../shared/text.js";
 import { codeArgument } from "./codes.js";
-import { heading } from "./event/heading.js";
 import { embedded } from "./frame.js";
 
 /** Resolves to whether the node recognizes this browser. `navigator.cookieEnabled` does not tell that in a frame. */
@@ -35,10 +34,3 @@ export function leaveFrameByLinks() {
 export const wayOut = (label) => embedded
     ? h("p", null, h("a", { class: "button primary", href: location.href, target: "_top" }, translate(label)))
     : h("p", { class: "note" }, translate("needs-cookies"));
-
-/** Renders what replaces the page of an event or an order. @param {HTMLElement} main @param {string} [eventId] */
-export async function showWayOut(main, eventId) {
-    const event = eventId && await request("GET", `/shop/events/${encodeURIComponent(eventId)}`);
-    fill(main, h("section", { class: "middle stack" }, event ? heading(event) : h("h1", null, translate("your-order")),
-        wayOut(event ? "choose-tickets" : "open-shop")));
-}

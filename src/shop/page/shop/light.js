@@ -1,6 +1,6 @@
-/* Stands in for the order's pages, the programme by day, a plugin's page and the waiting room in the light script,
- * which the list of dates and the seat map load. Only the build uses this module, and it fills in the queries below
- * (src/shop/http/page_bundles.cmake). */
+/* Stands in for the order's pages, the programme by day, a plugin's page, the waiting room and the page for a browser
+ * without cookies in the light script, which the list of dates and the seat map load. Only the build uses this module,
+ * and it fills in the queries below (src/shop/http/page_bundles.cmake). */
 import { h } from "../shared/dom.js";
 import { publicPath } from "../shared/paths.js";
 
@@ -19,7 +19,7 @@ async function handOver() {
     await new Promise(() => {});
 }
 export { handOver as showOrder, handOver as showReturn, handOver as showOneTicket, handOver as waitForTurn,
-    handOver as createDays, handOver as showPluginPage };
+    handOver as createDays, handOver as showPluginPage, handOver as showWayOut };
 
 // Put the full files into the browser's cache while the buyer chooses seats, so that the checkout need not wait for them.
 setTimeout(() => {

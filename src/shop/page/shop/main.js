@@ -6,7 +6,7 @@ import { language, translate, loadTranslations } from "../shared/text.js";
 import { nodePath, publicPath } from "../shared/paths.js";
 import bundledWords from "./bundled_words.js";
 import { adoptLinkedCodes } from "./codes.js";
-import { keepsCookies, leaveFrameByLinks, showWayOut, wayOut } from "./cookies.js";
+import { keepsCookies, leaveFrameByLinks, wayOut } from "./cookies.js";
 import { showEvent } from "./event/event.js";
 import { loadFeatures } from "./features.js";
 import { embedded, frame, siteMenu } from "./frame.js";
@@ -16,6 +16,7 @@ import { showPluginPage } from "./plugin_page.js";
 import { showList } from "./programme/list.js";
 import { showProduction } from "./programme/productions.js";
 import { slot } from "./slots.js";
+import { showWayOut } from "./way_out.js";
 import { setVenue } from "./what.js";
 
 /** The response of /shop/settings.

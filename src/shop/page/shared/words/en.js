@@ -14,7 +14,7 @@ export default {
     "line-adjustment": "Adjustment",
     "line-cancellation-fee": "Cancellation fee",
     "line-change-fee": "Change fee",
-    "line-kept-difference": "Non-refundable difference",
+    "line-non-refundable-difference": "Non-refundable difference",
     "line-free-ticket": "Free ticket",
     "line-retained": "Kept on cancellation",
     "line-booking-fee": "Booking fee",

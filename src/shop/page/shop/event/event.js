@@ -47,9 +47,10 @@ function categoriesByPrice(layout, prices) {
     return [...used].sort((a, b) => (priceOf(prices, b) ?? 0) - (priceOf(prices, a) ?? 0));
 }
 
-/** Removes the online fees from an event's prices. A reservation keeps those of the box office, which its receipt lists.
- * @param {Prices|undefined} prices */
-function removeFees(prices) {
+/** Removes the online fees from an event's prices if the order is a reservation, which keeps those of the box office.
+ * @param {Prices|undefined} prices @param {import("../what.js").Order|null|undefined} order */
+function removeFees(prices, order) {
+    if (!order || !isReservation(order)) return;
     for (const one of prices?.prices ?? []) Object.assign(one, { all_in: one.price, fees: 0, per_order: 0 });
 }
 
@@ -176,8 +177,7 @@ class EventPage {
     async #refreshPrices() {
         const { prices } = this.event;
         const now = await request("GET", `/shop/events/${encodeURIComponent(this.id)}`).catch(() => null);
-        const order = this.basket.order();
-        if (order && isReservation(order)) removeFees(now?.prices);
+        removeFees(now?.prices, this.basket.order());
         if (!prices || !now?.prices || JSON.stringify(now.prices) === JSON.stringify(prices)) return;
         Object.assign(prices, now.prices); // The parts of the page share this object.
         rememberTypeNames(this.event);
@@ -538,7 +538,7 @@ export async function showEvent(main, settings, id) {
         fetchPerformance(id), fetchHolds(id).catch(() => null), fetchForms(id)]);
     document.title = title; // The waiting room may have changed the title.
     rememberTypeNames(event);
-    if (holds?.basket && isReservation(holds.basket)) removeFees(event.prices);
+    removeFees(event.prices, holds?.basket);
     const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { currency: event.currency })),
             ...slot("event", { event })]);

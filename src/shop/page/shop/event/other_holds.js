@@ -13,21 +13,19 @@ import { timeOf } from "../what.js";
 
 /** @typedef {import("../what.js").Order} Order */
 
-/** Returns a note that links to a hold that the seat map does not change. @param {Order} order @param {string} event */
-export async function keptNote(order, event) {
+/** @param {Order} order @param {string} event @param {string} textKey @param {string} linkKey */
+async function linkNote(order, event, textKey, linkKey) {
     const part = partAt(order, event), date = formatDeadline(order.expires_at ?? 0);
     await loadSeatNames(part.seats);
-    return h("p", { class: "note" }, translate("kept-seats", { seats: seatsOf(part), date }),
-        " ", h("a", { href: orderPath(order.order) }, translate("your-order")));
+    return h("p", { class: "note" }, translate(textKey, { seats: seatsOf(part), date }),
+        " ", h("a", { href: orderPath(order.order) }, translate(linkKey)));
 }
 
+/** Returns a note that links to a hold that the seat map does not change. @param {Order} order @param {string} event */
+export const keptNote = (order, event) => linkNote(order, event, "kept-seats", "your-order");
+
 /** Returns a note that links to an order whose payment is in progress. @param {Order} order @param {string} event */
-export async function pendingNote(order, event) {
-    const part = partAt(order, event);
-    await loadSeatNames(part.seats);
-    return h("p", { class: "note" }, translate("pending-seats", { seats: seatsOf(part) }), " ",
-        h("a", { href: orderPath(order.order) }, translate("pending-show")));
-}
+export const pendingNote = (order, event) => linkNote(order, event, "pending-seats", "pending-show");
 
 /** Returns a note saying that the buyer has reserved seats for another performance of `production`. One button moves
  * the reservation to this page's performance, and another releases it. Returns null if `order` is for a different
