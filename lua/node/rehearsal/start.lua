@@ -87,6 +87,8 @@ local function bookings_of_each_kind(events)
     return commands
 end
 
+local MADE_UP = " (no open event has enough seats, so this was a made-up one, whose seats have the category default)"
+
 --- Returns the words of the sample purchases. Most are for the open event that has the most free seats. If none has
 --- enough, they start with a command that adds one.
 local function sample_purchases(plugin)
@@ -147,9 +149,10 @@ function M.run(node, ctx, req, candidate)
     local first_plugin = candidate.plugin and candidate.plugin[1]:match "[^! ]+"
     local lists_lines = req.quick and candidate.active and not req.needs_no_lines
     ctx:progress("replaying recorded requests against the candidate; the node keeps serving")
+    local sample = req.quick and sample_purchases(first_plugin) or {}
     local options = { bundle = candidate.bundle or {}, plugin = candidate.plugin or {}, users = users(node),
         active = candidate.active or {}, is_active = candidate.is_active and 1 or nil,
-        quick = req.quick and 1 or nil, sample = req.quick and sample_purchases(first_plugin) or {},
+        quick = req.quick and 1 or nil, sample = sample,
         limit_ms = req.limit_ms, lists_lines = lists_lines and 1 or nil,
         profile = candidate.profile, since = since, last = req.last }
     if not (req.last or since) then
@@ -161,6 +164,9 @@ function M.run(node, ctx, req, candidate)
     end
     if not report then return nil, message, code, hint end
     hide_erased(node, report)
+    if sample[2] == "add-event" and report.sample and report.sample.code == "DENIED" then
+        report.sample.message = report.sample.message .. MADE_UP
+    end
     return report
 end
 

@@ -49,7 +49,7 @@ describe("the rehearsal before a deployment", function()
     it("warns if nothing was sold and a sample purchase fails", function()
         expect(0, "warning: this policy may STOP ALL SALES: a sample purchase fails: INTERNAL", deploy(BROKEN))
         expect(0, "SALES TO GUESTS: a sample purchase fails: INTERNAL .*no confirmation", deploy(CONFIRM_FAILS))
-        expect(0, "warning: a sample purchase fails: DENIED",
+        expect(0, "warning: a sample purchase fails: DENIED .*a made%-up one",
             deploy "return policy { rules = { function() return false end } }")
         assert.not_matches("warning", expect(0, "no recorded requests", deploy(GOOD)))
         assert.same({}, c:must(1, "events"))
