@@ -116,17 +116,3 @@ bool json_next_element(struct json_scan *s, struct span *raw)
     }
     return json_skip(s, token, from, raw);
 }
-
-struct span json_last_element(struct span list)
-{
-    struct json_scan s;
-    struct span last = SPAN_EMPTY, element;
-    json_scan_init(&s, list);
-    if (json_next(&s) == JSON_LIST) {
-        while (json_next_element(&s, &element)) {
-            last = element;
-        }
-    }
-    json_scan_free(&s);
-    return last;
-}

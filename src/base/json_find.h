@@ -38,8 +38,5 @@ void json_put_all_members(struct buf *b, struct span object);
  * be inside the list, which means that json_next() has already returned JSON_LIST. Returns false at
  * the end of the list or if the text is malformed. */
 bool json_next_element(struct json_scan *s, struct span *raw);
-/* Returns the JSON text of a list's last element, or an empty span if there is none. It scans the
- * whole list. */
-struct span json_last_element(struct span list);
 
 #endif

@@ -84,9 +84,15 @@ static void check_json(struct span text, struct buf *b)
     ASSERT(!json_find(text, "a", &raw) || json_check(raw, &e) == 0);
     ASSERT(!json_find_string(text, "a", name, sizeof name) || text_is_utf8(span_of(name)));
     (void)json_find_int(text, "a", 0);
-    raw = json_last_element(text);
-    if (json_check(text, &e) == 0) {
-        ASSERT(raw.len == 0 || json_check(raw, &e) == 0);
+    const bool is_valid = json_check(text, &e) == 0;
+    struct json_scan scan;
+    json_scan_init(&scan, text);
+    const bool is_list = json_next(&scan) == JSON_LIST;
+    while (is_list && json_next_element(&scan, &raw)) {
+        ASSERT(!is_valid || json_check(raw, &e) == 0);
+    }
+    json_scan_free(&scan);
+    if (is_valid) {
         buf_put_u8(b, '{');
         json_put_members(b, text, is_any, NULL);
         buf_put_u8(b, '}');

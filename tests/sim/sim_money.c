@@ -23,13 +23,28 @@ static unsigned number_of(const struct sim_money *m, const struct money_request 
     return (unsigned)(q - m->requests);
 }
 
+/* Returns an empty span if the list has no element. */
+static struct span last_element(struct span list)
+{
+    struct json_scan s;
+    struct span last = SPAN_EMPTY, element;
+    json_scan_init(&s, list);
+    if (json_next(&s) == JSON_LIST) {
+        while (json_next_element(&s, &element)) {
+            last = element;
+        }
+    }
+    json_scan_free(&s);
+    return last;
+}
+
 /* Makes the order in a response the one that the cashier works on. */
 static void remember_order(struct cashier *c, struct span order)
 {
     struct span seats;
     if (json_find(order, "seats", &seats)) {
         (void)json_find_string(order, "order", c->order, sizeof c->order);
-        (void)json_find_string(json_last_element(seats), "seat", c->seat, sizeof c->seat);
+        (void)json_find_string(last_element(seats), "seat", c->seat, sizeof c->seat);
     }
 }
 
@@ -43,7 +58,7 @@ static void read_granted(struct cashier *c, const struct money_request *q, struc
         c->payment_amount = json_find_int(json, "amount", 1);
         c->payment_request = number_of(c->m, q);
     } else if (q->kind == MONEY_SPLIT && json_find(json, "orders", &orders)) {
-        remember_order(c, json_last_element(orders));
+        remember_order(c, last_element(orders));
     } else if (q->kind == MONEY_BOOK || q->kind == MONEY_MOVE) {
         remember_order(c, json);
     }
