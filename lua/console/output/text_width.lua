@@ -72,7 +72,18 @@ function M.wrap(text, width)
     return lines
 end
 
---- Wraps plain text. In a two-column list such as `help`, a long line continues under the second column. Other lines
+--- Returns the start of a line up to its last column that begins within `limit`, or else its indentation. Columns are
+--- separated by two or more spaces.
+local function before_last_column(line, limit)
+    local left = line:match "^%s*"
+    for after in line:gmatch "%f[%s]%s%s+()" do
+        if M.of(line:sub(1, after - 1)) > limit then break end
+        left = line:sub(1, after - 1)
+    end
+    return left
+end
+
+--- Wraps plain text. In a list with columns, such as `help`, a long line continues under its last column. Other lines
 --- continue with a small indent.
 ---@param text string
 ---@param columns integer
@@ -84,10 +95,7 @@ function M.wrap_lines(text, columns)
         if M.of(line) <= columns then
             lines[#lines + 1] = line
         else
-            -- `left` is the first column, which ends at two or more spaces. If there is none or it is too wide, `left`
-            -- is just the indentation.
-            local left = line:match("^%s*%S.-%s%s+") or line:match("^%s*")
-            if M.of(left) > columns // 2 then left = line:match("^%s*") end
+            local left = before_last_column(line, columns // 2)
             -- Without a first column, indent the continuation lines by 4 more spaces. However large the indent is,
             -- leave at least 8 columns for the text.
             local indent = left:find("%S") and M.of(left) or #left + 4
