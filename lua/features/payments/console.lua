@@ -2,8 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
-        ledger = { columns = "entry order kind amount currency method at event refund_owed",
-            deciding = "refund_owed open",
+        ledger = { columns = "entry order kind at method amount currency event refund_owed",
+            deciding = "amount open",
             columns_with = { ["--owed"] = "order open refund_owed currency automatic event at entry" } },
     },
 }

@@ -5,7 +5,8 @@ local function scope_note(rows, line, login)
     local is_report = next(rows) == nil or type(rows[1]) == "table" and rows[1].zone -- A policy can replace commands.
     if not is_report then return nil end
     local notes = {}
-    if not line:find "%f[%w]from%f[%W]" then notes[1] = "The report begins today. --from DAY adds more." end
+    local has_period = line:find "%f[%w]from%f[%W]" or line:find "%-%-day%f[%W]"
+    if not has_period then notes[1] = "The report begins today. --from DAY adds more." end
     if login and not line:find "%-%-recorded[_-]by" then
         notes[#notes + 1] = "It covers all users. --recorded-by NAME selects one."
     end
