@@ -95,7 +95,8 @@ local function choose_output(printer, connection, words)
         or require("base.console_declarations").command(definition.name).columns
     printer.expand = is_repeatable and "--columns all" or nil
     local rest, options = output_options.from_words(definition, words)
-    return program.join({ rest[1], printer:expect(definition, rest, options) }, program.from(rest, 2)), options.query
+    local flag = printer:expect(definition, rest, options, connection)
+    return program.join({ rest[1], flag }, program.from(rest, 2)), options.query
 end
 
 --- Converts the decimal amounts among the words that were typed, and not read from a file.

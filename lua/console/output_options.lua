@@ -70,15 +70,22 @@ function M.from_line(definition, line)
     return table.concat(kept), options
 end
 
---- Takes `-w FORMAT` out of a console line, unless the command accepts these words as arguments.
+--- Takes `-w FORMAT` out of a console line. In a piped line, these words stay if the command can take them as
+--- arguments, because released files may rely on that.
 ---@param definition table
 ---@param line string
+---@param is_typed boolean
 ---@return string line, string? format
-function M.format_of_line(definition, line)
+function M.format_of_line(definition, line, is_typed)
     local words, _, starts = command_line.split(line)
-    for _, item in ipairs(request_words.read(definition, words).items) do
+    local items = request_words.read(definition, words).items
+    local function looks_like_option(item)
+        return item and not (item.option or item.is_literal) and line:find("^%-w%s", starts[item.position])
+    end
+    for i, item in ipairs(items) do
         local at = item.position
-        if not (item.argument or item.option) and words[at - 1] == "-w" then
+        local is_format = not item.argument or is_typed and looks_like_option(items[i - 1])
+        if is_format and not item.option and words[at - 1] == "-w" then
             return line:sub(1, starts[at - 1] - 1) .. line:sub(starts[at + 1] or #line + 1), item.text
         end
     end

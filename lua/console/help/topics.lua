@@ -20,10 +20,13 @@ local RESULTS_MAX = 20
 local LISTS = "Sort a list with `--sort COLUMN`, or with `--sort -COLUMN` for the highest first. Select its rows with "
     .. "`--filter`, which takes one column, one of `=`, `!=`, `<`, `<=`, `>`, `>=` and `~` (contains), and one value. "
     .. "Repeat it for further conditions. `--day today` selects a day, and `--limit` applies last. The unpaid orders "
-    .. "of an event are `orders --event gala --filter 'balance>0'`, and the ten fullest events of a week are "
-    .. "`events --filter 'starts_at>=2026-05-04' --filter 'starts_at<=2026-05-10' --sort -booked --limit 10`. Write an "
-    .. "amount as it is shown, such as `5.00`, and a day of the venue as `2026-05-01` or `tomorrow`. `help columns` "
-    .. "explains the names."
+    .. "of an event are `orders --event gala --filter 'balance>0'`. If next week is from 4 to 10 May, its ten fullest "
+    .. "events are `events --filter 'starts_at>=2026-05-04' --filter 'starts_at<=2026-05-10' --sort -percent_sold "
+    .. "--limit 10`. Write an amount as it is shown, such as `5.00`, and a day of the venue as `2026-05-01` or "
+    .. "`tomorrow`. `help columns` explains the names. A question about two lists needs SQL. The unpaid orders for "
+    .. "the events of the next three days are `sql \"SELECT DISTINCT order_id, event, balance FROM orders o JOIN "
+    .. "tickets USING (order_id) JOIN events USING (event) WHERE o.status = 'booked' AND balance > 0 AND starts_at "
+    .. "BETWEEN datetime('now') AND datetime('now', '+3 days')\"`."
 
 local GUIDES = {
     { "scratch", "Try rules and commands on a private copy of the cluster's state. Type `scratch` in the console. "
@@ -32,8 +35,9 @@ local GUIDES = {
         .. "`compare` then shows what differs from the present." },
     { "columns", "Choose the columns of a list with `--columns`, as in `events --columns event,title,free`. It works "
         .. "in the shell and the console, and with every output format. A name is a field, an event's attribute, a "
-        .. "buyer's `name`, `email` or `phone`, or a path such as `metadata.note`. `--columns all` shows every field "
-        .. "in full, and in the console `expand` does that for the last list." },
+        .. "buyer's `name`, `email` or `phone`, or a path such as `metadata.note`. An event's `percent_sold` is the "
+        .. "booked share of the places that are not blocked. `--columns all` shows every field in full, and in the "
+        .. "console `expand` does that for the last list." },
     { "sort", LISTS },
     { "filter", LISTS },
     { "pager", "Output that is longer than the window goes to the pager in `$PAGER`, or else to `less` or `more`. "

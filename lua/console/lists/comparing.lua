@@ -14,6 +14,7 @@ local M = {}
 ---@field row_type? string A type expression.
 ---@field currency? string That of the response, for rows that have none.
 ---@field day fun(word: string): integer, integer Returns the start of a day at the venue, and that of the next, in ms.
+---@field notes string[] The tests add what a person should know about how a value was read.
 
 local SIGNS = { ["="] = { [0] = true }, ["!="] = { [-1] = true, [1] = true }, ["<"] = { [-1] = true },
     ["<="] = { [-1] = true, [0] = true }, [">"] = { [1] = true }, [">="] = { [0] = true, [1] = true } }
@@ -80,13 +81,22 @@ end
 
 local function decimal_of(text) return text:find "^%-?%d+%.?%d*$" and tonumber(text) or nil end
 
+--- Returns a filter's value in minor units. A whole number looks like the decimals beside it, so it gets a note.
+local function amount_in(currency, filter, facts)
+    local money, whole = require "usher.money", program.integer(filter.value)
+    if currency and whole and whole ~= 0 and money.exponent(currency) > 0 then
+        table.insert(facts.notes, ("note: --filter %s%s%s means %s; a whole number is in minor units")
+            :format(filter.column, filter.comparison, filter.value, money.format(whole, currency)))
+    end
+    return tonumber(require("console.typed_amounts").word("--filter " .. filter.column, filter.value, currency))
+end
+
 local function amount_comparison(filter, facts)
     local typed, by_currency = decimal_of(filter.value) or refuse(filter, "an amount"), {}
     return function(amount, row)
         if amount == 0 then return sign_of(0, typed) end -- What costs nothing often has no currency.
         local currency = type(row.currency) == "string" and row.currency or facts.currency
-        by_currency[currency or ""] = by_currency[currency or ""]
-            or tonumber(require("console.typed_amounts").word("--filter " .. filter.column, filter.value, currency))
+        by_currency[currency or ""] = by_currency[currency or ""] or amount_in(currency, filter, facts)
         return sign_of(amount, by_currency[currency or ""])
     end
 end

@@ -112,7 +112,7 @@ local function with_rows(first, field, rows)
     return text:sub(1, from - 1) .. rows .. text:sub(to + 1)
 end
 
---- Returns the response with the chosen rows, and a note if the limit has left some out.
+--- Returns the response with the chosen rows, and the notes that follow it, such as what the limit has left out.
 ---@param query ListQuery
 ---@param request ListRequest
 ---@param connection Connection
@@ -121,13 +121,14 @@ return function(query, request, connection)
     local first, response = json.decode(request.first), query.definition.response
     local field = rows_field(query, first)
     local facts = { command = query.definition.name, row_type = response and declared_types.rows_of(response),
-        currency = field and first.currency }
-    function facts.day(word) return require "console.venue_day"(connection, word) end
+        currency = field and first.currency, notes = {} }
+    function facts.day(word) return require("console.venue_day").period(connection, word) end
     local kept, matches, is_counted = select_rows(query, request, field, facts)
     local texts = {}
     for i, row in ipairs(kept) do texts[i] = row.text end
     local rows = "[" .. table.concat(texts, ",") .. "]"
     local total = is_counted and ("%d"):format(matches) or ("at least %d"):format(matches)
-    return field and with_rows(first, field, rows) or rows,
-        #kept < matches and ("more: --limit has kept %d of %s rows"):format(#kept, total) or nil
+    local notes = native.is_terminal(io.stderr) and facts.notes or {}
+    if #kept < matches then table.insert(notes, ("more: --limit has kept %d of %s rows"):format(#kept, total)) end
+    return field and with_rows(first, field, rows) or rows, notes[1] and table.concat(notes, "\n")
 end

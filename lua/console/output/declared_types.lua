@@ -1,5 +1,7 @@
 --- Tells the renderer what the declared response types (node/api/declare.lua) say about a value. The response of a
 --- user's command and a Lua value have no declared type, so most answers hold for all types.
+local computed_columns = require "console.output.computed_columns"
+
 local M = {}
 
 --- The fields whose members are columns without a prefix.
@@ -115,6 +117,8 @@ function M.column_type(rows, column)
     for _, inner in ipairs(M.INNER) do
         expression = expression or M.fields_of(M.fields_of(rows)[inner] or "")[column]
     end
+    local computed = computed_columns[column]
+    if not expression and computed and M.fields_of(rows)[computed.from] then return computed.type end
     return expression
 end
 

@@ -1,5 +1,6 @@
 --- Finds the values of columns that a command's declaration or the option --columns names.
 local answer_rows = require "console.output.answer_rows"
+local computed_columns = require "console.output.computed_columns"
 local declared = require "base.console_declarations"
 
 local M = {}
@@ -12,6 +13,8 @@ local function value_of(row, name)
     for _, inner in ipairs(INNER) do
         if type(row[inner]) == "table" and row[inner][name] ~= nil then return row[inner][name] end
     end
+    local computed = computed_columns[name]
+    if computed and row[computed.from] then return computed.value(row) end
     if name == "id" then return row.order or row.event end -- As in Lua.
     local field, rest = name:gsub("%[(%d+)%]", ".%1"):match "^([^.]+)%.?(.*)$"
     local value = field and (row[field] or row[tonumber(field) or field])
@@ -19,7 +22,7 @@ local function value_of(row, name)
     return value_of(value, rest)
 end
 
---- Returns the value of a field, a count, an attribute, a contact detail or a path.
+--- Returns the value of a field, a count, an attribute, a contact detail, a computed column or a path.
 ---@type fun(row: table, name: string): any
 M.value_of = value_of
 
@@ -55,13 +58,16 @@ function M.paths(rows, names)
     return paths
 end
 
---- Returns the names of the rows' fields, counts, attributes and contact details.
+--- Returns the names of the rows' fields, counts, attributes, contact details and computed columns.
 ---@param rows table[]
 ---@return string[]
 function M.available(rows)
     local all = answer_rows.with_event(rows)
     for _, row in ipairs(rows) do
         for _, inner in ipairs(INNER) do all[#all + 1] = type(row[inner]) == "table" and row[inner] or nil end
+        for name, computed in pairs(computed_columns) do
+            if row[computed.from] then table.insert(all, { [name] = true }) end
+        end
     end
     return answer_rows.columns_of(all)
 end

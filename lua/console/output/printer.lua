@@ -24,12 +24,14 @@ local LONG_BYTES, INSTRUCTIONS_PER_UPDATE = 4 * 1024 * 1024, 1000000
 ---@field line? string That command with its arguments.
 ---@field login? string The user who runs it from the shell.
 ---@field columns string The column names that the node last sent, as JSON.
----@field chosen? string[] As in RenderContext, like the next four.
+---@field chosen? string[] As in RenderContext, like the next five.
 ---@field queried? string[]
 ---@field main_columns? string
+---@field day_zone? string
 ---@field response? string
 ---@field expand? string
----@field last_list? { json: string, command: string, response?: string } The latest list that may have been shortened.
+--- The latest list that may have been shortened.
+---@field last_list? { json: string, command: string, response?: string, day_zone?: string }
 ---@field has_open_line? boolean Whether a progress line would overwrite text.
 ---@field shows_progress? boolean Whether a progress line is on the screen.
 local Printer = {}
@@ -54,7 +56,9 @@ function Printer:set_output(out)
 end
 
 --- Undoes `expect`.
-function Printer:forget_command() self.chosen, self.response, self.queried, self.main_columns = nil, nil, nil, nil end
+function Printer:forget_command()
+    self.chosen, self.response, self.queried, self.main_columns, self.day_zone = nil, nil, nil, nil, nil
+end
 
 --- Starts the output of a new statement, so that live updates do not redraw earlier output.
 function Printer:begin()
@@ -63,15 +67,24 @@ function Printer:begin()
     require("console.output.live_output").reset()
 end
 
+local function selects_day(words, query)
+    for _, filter in ipairs(query and query.filters or {}) do
+        if require("base.days").is_day(filter.value) then return true end
+    end
+    return program.has_option(words, "--day")
+end
+
 --- Learns the command whose response is next, and returns the flag to add to it for a terminal, if there is one.
 ---@param definition table The command, as `commands` lists it.
 ---@param words string[]
 ---@param options OutputOptions
+---@param connection Connection|ScratchLink
 ---@return string?
-function Printer:expect(definition, words, options)
+function Printer:expect(definition, words, options, connection)
     self.response, self.chosen = definition.response, options.columns
     self.queried = options.query and options.query.columns
     if not (self.on_terminal and self.format == "table") then return nil end
+    if selects_day(words, options.query) then self.day_zone = require("console.venue_day").zone(connection) end
     local facts = require("base.console_declarations").command(definition.name)
     for option, columns in pairs(facts.columns_with or {}) do
         if program.has_option(words, option) then self.main_columns = columns end
@@ -108,10 +121,12 @@ local function formatted(printer, kind, text, columns)
     local width, height = native.terminal_size(printer.out)
     local context = { format = printer.format, width = width, height = height, colour = printer.color,
         piped = not printer.on_terminal, command = printer.command, chosen = printer.chosen, expand = printer.expand,
-        response = printer.response, queried = printer.queried, main_columns = printer.main_columns }
+        response = printer.response, queried = printer.queried, main_columns = printer.main_columns,
+        day_zone = printer.day_zone }
     local value = decoded(text)
     if printer.expand and require("console.output.named_columns").rows_of(context, value) then
-        printer.last_list = { json = text, command = printer.command, response = printer.response }
+        printer.last_list = { json = text, command = printer.command, response = printer.response,
+            day_zone = printer.day_zone }
     end
     if not kind then return render.render(text, value, decoded(columns), context) end
     return require("console.output.live_output").frame(render, kind, text, value, decoded(columns), context)
@@ -175,7 +190,7 @@ function Printer:expand_last(wanted)
         program.fail("NOTFOUND", ("no row of the last list has `%s`"):format(wanted), "`expand` alone shows all rows")
     end
     self:begin()
-    self.command, self.response, self.chosen = last.command, last.response, { "all" }
+    self.command, self.response, self.day_zone, self.chosen = last.command, last.response, last.day_zone, { "all" }
     print_formatted(self, nil, wanted and host.json.encode(kept) or last.json, "")
     self:begin()
 end

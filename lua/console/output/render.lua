@@ -416,7 +416,9 @@ local function as_table(context, value, columns)
         return table.concat(lines, "\n")
     end
     local rows, more = named_columns.rows_of(context, value)
-    if rows and not value.orders and context.expand and not context.piped and named_columns.main(context, rows) then
+    local shows_only_rows = rows and not value.orders and context.expand and not context.piped
+    if shows_only_rows and not (rows[1] or more) then return "(none)" end
+    if rows and shows_only_rows and named_columns.main(context, rows) then
         return list_table(context, rows) .. (more and "\nmore: " .. more or "")
     end
     local orders = value.orders
@@ -523,6 +525,7 @@ end
 ---@field chosen? string[] The names after --columns.
 ---@field queried? string[] The columns that --sort and --filter name.
 ---@field main_columns? string They replace those that the command declares.
+---@field day_zone? string The venue's time zone, if a day has selected the rows.
 ---@field expand? string What the user can type to see everything. Only then is a list shortened.
 
 local function in_format(text, value, columns, context)

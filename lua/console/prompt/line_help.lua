@@ -145,6 +145,7 @@ local function arguments_of(line)
     for i, argument in pairs(arguments_by_word(definition, texts)) do words[i - 1].argument = argument end
     return words
 end
+M.arguments_of = arguments_of
 
 --- Returns a Lua statement that prints the values of a command line's expression arguments, such as `$_.order`, or nil
 --- if there are none. `typed` is true if the line comes from a terminal.

@@ -313,11 +313,11 @@ local function without_output_options(session, line)
     local definition = is_known and line_help.command_of(line)
     if not definition then return line end
     if has_any then
-        local rest, format = output_options.format_of_line(definition, line)
+        local rest, format = output_options.format_of_line(definition, line, session.typed)
         if format then session.usual_format, printer.format = printer.format, printers.new(format).format end
         line, options = output_options.from_line(definition, rest)
     end
-    local flag = printer:expect(definition, line_help.words(line), options)
+    local flag = printer:expect(definition, line_help.words(line), options, session.connection)
     return flag and line:gsub("%S+", function(name) return name .. " " .. flag end, 1) or line,
         line_lists.runner(session, definition, options.query)
 end

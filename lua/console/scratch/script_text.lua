@@ -61,7 +61,7 @@ local function words_of(line)
 end
 
 local function command_code(script, definition, line)
-    line = output_options.format_of_line(definition, line)
+    line = output_options.format_of_line(definition, line, script.typed)
     local words, sources = words_of((output_options.from_line(definition, line)))
     local arguments, parts, has_values = {}, {}, false
     for _, value in ipairs(request_words.values(definition, words)) do arguments[value.position] = value.argument end

@@ -12,6 +12,7 @@ alias("StaffRole", "'door'|'cashier'|'manager'", "A staff role. Higher roles inc
 object("DayPeriod", "A day in the venue's time zone.", {
     { "from", "time", "When it begins." },
     { "to", "time", "When the next day begins." },
+    { "time_zone", "string", "The venue's time zone, or `UTC` if it has none." },
 })
 
 object("User", "The user of a connection.", {

@@ -92,7 +92,7 @@ local function run(_, req)
     local zone = days.venue_zone(node)
     if req.day then
         local from, to = days.period(req, zone, now())
-        return { from = from, to = to }
+        return { from = from, to = to, time_zone = zone or "UTC" }
     end
     local definition = words[1] and node.command(words[1])
     if not definition then return notes end
