@@ -99,8 +99,9 @@ describe("the console's Lua tools", function()
         t:wait "[y/N]"
         t:line "y"
         assert.matches("%$unknown", run "get key")
-        run "set > arrow"
-        assert.matches("arrow", run "get >")
+        run "set '>' arrow"
+        assert.matches("arrow", run "get '>'")
+        assert.matches("piped", (select(2, c:run("console", "-c", "set > piped", "-c", "get >"))))
         assert.equal("true", run "2 > x")
         assert.is_nil(uv.fs_stat(dir .. "/arrow"))
     end)
