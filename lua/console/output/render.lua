@@ -416,10 +416,10 @@ local function as_table(context, value, columns)
         return table.concat(lines, "\n")
     end
     local rows, more = named_columns.rows_of(context, value)
-    local shows_only_rows = rows and not value.orders and context.expand and not context.piped
-    if shows_only_rows and not (rows[1] or more) then return "(none)" end
-    if rows and shows_only_rows and named_columns.main(context, rows) then
-        return list_table(context, rows) .. (more and "\nmore: " .. more or "")
+    if rows and not value.orders and context.expand and not context.piped then
+        local rest_line = more and "\nmore: " .. more or ""
+        if not rows[1] then return "(none)" .. rest_line end
+        if named_columns.main(context, rows) then return list_table(context, rows) .. rest_line end
     end
     local orders = value.orders
     if type(orders) == "table" and is_list(orders) then -- Show the orders as a table, and any other fields below it.

@@ -28,7 +28,7 @@ end
 ---@return string
 function M.with_redirection_first(line)
     local typed = line:find "%s>" and typed_words(line)
-    if not (typed and ends_with_redirection(typed)) then return line end
+    if not typed or not ends_with_redirection(typed) then return line end
     return ("%s %s %s"):format(typed[#typed - 1], typed[#typed], table.concat(typed, " ", 1, #typed - 2))
 end
 
