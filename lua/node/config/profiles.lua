@@ -35,6 +35,14 @@ local function reject_unset(path, value)
     for _, key in ipairs(sorted_keys(value)) do reject_unset(types.path_to(path, key), value[key]) end
 end
 
+local profile_type = types.record(profile_keys)
+
+local function key_named(table_type, name)
+    for _, key in ipairs(table_type.keys or {}) do
+        if key[1] == name then return key end
+    end
+end
+
 -- Validates a configuration profile in its short form, which is just a list of node addresses.
 local function check_short_profile(name, list)
     for _, key in ipairs(sorted_keys(list)) do
@@ -42,10 +50,7 @@ local function check_short_profile(name, list)
             fail(name, "mixes a plain list with `%s`; write nodes = { ... }", tostring(key))
         end
     end
-    for _, key in ipairs(profile_keys) do -- Find the declaration of `nodes`, and validate the list against its type.
-        local key_name, key_type = key[1], key[2]
-        if key_name == "nodes" then return { nodes = key_type.check(name, list) } end
-    end
+    return { nodes = assert(key_named(profile_type, "nodes"))[2].check(name, list) }
 end
 
 local function has_named_keys(value) return type(value) == "table" and not types.is_unset(value) and #value == 0 end
@@ -70,12 +75,6 @@ local function inherited_source(profiles, name)
     return merged(given, inherited_source(profiles, given.extends), given.merge)
 end
 
-local function key_named(table_type, name)
-    for _, key in ipairs(table_type.keys or {}) do
-        if key[1] == name then return key end
-    end
-end
-
 local function type_of_key(table_type, name)
     if table_type.kind == "map" then return table_type.item end
     local key = key_named(table_type, name)
@@ -98,8 +97,6 @@ local function without_removed(table_type, value)
     end
     return kept
 end
-
-local profile_type = types.record(profile_keys)
 
 --- Returns the path of an empty table that a merge fills with inherited keys, or nil.
 local function find_refilled(own, inherited, prefix)
