@@ -94,7 +94,7 @@ end
 function M.follow(tx, order, from, is_split)
     local use = tx:records "use":get(from)
     local source = tx:records "subscription":get(from)
-    local id = use and use.customer == order.customer and use.pass
+    local id = use and use.customer == order.customer and use.pass ---@type string|false|nil
     if source and (source.card or not use) then id = from end
     if id then tx:records "use":put(order.id, { pass = id, customer = order.customer, split = is_split }) end
 end
