@@ -214,6 +214,8 @@ local native = {}
 ---@field load fun(self: Restorer, point?: RestorePoint, file?: string): summary: table
 --- Returns a value of the loaded state.
 ---@field stored fun(self: Restorer, key: string): json: string?
+--- Returns the off-site store that the profile or the loaded state's settings name, as an S3Account or empty.
+---@field offsite fun(self: Restorer): json: string
 --- Describes the newest archived state, if it `is_loaded`. `incomplete` says why it may not be the newest. After
 --- `load`, `later` has the JSON members that list the changes since, unless the archive ends earlier.
 ---@field newest fun(self: Restorer, cluster: integer, file?: string): summary: table

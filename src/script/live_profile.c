@@ -40,6 +40,13 @@ static bool put_setting(void *arg, const struct kv *kv)
     return true;
 }
 
+void live_profile_put_settings(const struct store *store, struct buf *json)
+{
+    buf_put_u8(json, '{');
+    store_keys(store, span_of(SETTING_PREFIX), SPAN_EMPTY, put_setting, json);
+    buf_put_u8(json, '}');
+}
+
 bool live_profile_update(struct scripts *s, const struct store *store)
 {
     if (!live_profile_is_outdated(s, store)) {
@@ -47,9 +54,7 @@ bool live_profile_update(struct scripts *s, const struct store *store)
     }
     s->stored_revision = stored_revision(store);
     buf_clear(&s->stored_settings);
-    buf_put_u8(&s->stored_settings, '{');
-    store_keys(store, span_of(SETTING_PREFIX), SPAN_EMPTY, put_setting, &s->stored_settings);
-    buf_put_u8(&s->stored_settings, '}');
+    live_profile_put_settings(store, &s->stored_settings);
     live_profile_rebuild(s);
     return true;
 }

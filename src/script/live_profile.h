@@ -12,6 +12,8 @@ struct live_profile {
     unsigned refs;
 };
 
+/* Appends the settings that `store` has, in the form that config_overlay() takes. */
+void live_profile_put_settings(const struct store *store, struct buf *json);
 /* Returns whether `store` has other settings than the live profile. */
 bool live_profile_is_outdated(const struct scripts *s, const struct store *store);
 /* Builds and applies the live profile if it is outdated, and then returns true. `store` must show

@@ -38,6 +38,10 @@ local function need_data(directory, option)
     program.fail("NOTFOUND", ("%s needs a node's data, but %s has none"):format(option, directory))
 end
 
+---@param directory string
+---@return boolean
+function M.is_copy(directory) return saved_number(directory, "copy") ~= nil end
+
 --- Makes the directory's node a copy until it is promoted.
 ---@param directory string
 function M.mark_as_copy(directory)

@@ -63,6 +63,31 @@ function M.position(o, profile, id)
     return own[1].id
 end
 
+--- Returns the position of this machine's only node, unless --id gives one. Its data tells, or else its folder in the
+--- archive, or else its address.
+---@param o Invocation
+---@param profile Profile
+---@param id integer
+---@return integer
+function M.only_position(o, profile, id)
+    if o.id or not profile.nodes[2] then return id end
+    local with_data, with_archive, with_address = {}, {}, {}
+    for _, data in ipairs(M.list(o, profile)) do with_data[#with_data + 1] = data.id end
+    for i, address in ipairs(profile.nodes) do
+        if is_interface(address) then
+            table.insert(with_address, i - 1)
+            local has_folder = profile.archive and native.file_kind(profile.archive .. "/" .. address)
+            if has_folder then table.insert(with_archive, i - 1) end
+        end
+    end
+    for _, ids in ipairs { with_data, with_archive, with_address } do
+        if #ids == 1 then return ids[1] end
+        if ids[2] then break end
+    end
+    return program.fail("BADARG", "this machine has several nodes of the profile, or none",
+        "run the command for each of its nodes, with --id N")
+end
+
 --- Returns the path and the text of the profile's `peers_file`, if there is one.
 ---@param profile Profile
 ---@return string? path, string? text

@@ -14,6 +14,7 @@ local M = {}
 
 local TRIES, RETRY_MS = 40, 5000
 local LED_ALONE, REJOIN = "led-alone", "rejoin" -- As in src/cluster/core/led_alone_files.h.
+local JOINS = ".joins" -- Follows the name of a data directory.
 
 local function has_data(directory)
     local found, problem = program.try(native.inspect_data, directory)
@@ -117,6 +118,28 @@ function M.prepare(o, profile, id, directory)
     }
 end
 
+--- Makes the next start of a node without data ask the other nodes to add it.
+---@param directory string
+function M.join_at_start(directory)
+    local folder, name = (native.absolute_path(directory) or directory):match "^(.*)/([^/]+)$"
+    native.make_folder(folder, tonumber("700", 8))
+    os.remove(directory .. JOINS)
+    files.create(folder, name .. JOINS, "")
+end
+
+--- Returns the commands for `rejoin` if `join_at_start` has asked for that. It does so once.
+---@param o Invocation
+---@param profile Profile
+---@param id integer
+---@param directory string
+---@return string?
+function M.pending_join(o, profile, id, directory)
+    if not os.remove(directory .. JOINS) or has_data(directory) then return nil end
+    local address = profile.nodes[id + 1]
+    local add = command_for(o, other_nodes(profile, address, directory), { "add-node", address, "--yes" })
+    return host.json.encode { add = add }
+end
+
 local function succeeds(words) return native.run_usher(words, false, true) == program.DONE end
 
 --- Asks the other nodes to take this node in. They accept `replace-node` only while its address is a member's, and
@@ -125,10 +148,10 @@ local function succeeds(words) return native.run_usher(words, false, true) == pr
 function M.rejoin(text)
     local commands = host.json.decode(text)
     for _ = 1, TRIES do
-        if succeeds(commands.replace) or succeeds(commands.add) then return end
+        if commands.replace and succeeds(commands.replace) or succeeds(commands.add) then return end
         native.sleep_ms(RETRY_MS)
     end
-    local words = commands.replace
+    local words = commands.replace or commands.add
     for i, word in ipairs(words) do words[i] = program.shell_word(word) end
     program.note("this node could not rejoin the cluster; once a majority of the nodes is running, run: "
         .. table.concat(words, " "))

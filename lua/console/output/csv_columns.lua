@@ -89,7 +89,9 @@ local LAYOUTS = {
         layout("id queue name state due_at failed_at failures attempts error key data index"),
         layout "action changed next already index" },
     enqueue = { layout("id queue already index", "queue") },
-    ["restore-status"] = { layout "events_closed cluster restored_index restored_at archive backup conflicts index" },
+    ["restore-status"] = { layout("events_closed cluster restored_index restored_at archive backup conflicts index"
+        .. " missing") },
+    ["put-back-step"] = { layout "cluster index serves is_behind first files data" },
     ["reopen-sales"] = { layout "opened next already index" },
     ["carry-over"] = { layout "carried left_out conflicts erasures finished_jobs archive_index archive_time message" },
     whoami = { layout "name access roles staff_role" },

@@ -40,9 +40,9 @@ return {
             if not o.rebuild then program.amending(program.as_failure, own_data.check_not_lost, profile, directory) end
         end
         require("console.machine.moved_or_copied").before_start(o, directory)
-        o.rejoin = o.rebuild
-            and program.amending(program.as_failure, require("console.machine.rebuild").prepare, o, profile, id,
-                directory)
+        local rebuild = require "console.machine.rebuild"
+        o.rejoin = program.amending(program.as_failure, o.rebuild and rebuild.prepare or rebuild.pending_join, o,
+            profile, id, directory)
         program.amending(program.as_failure, native.run_node, profile, id, directory, o)
     end,
 }

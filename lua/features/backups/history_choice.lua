@@ -72,9 +72,8 @@ end
 function M.note_put_back(restorer, cluster)
     local mark = host.json.decode(restorer:stored(restored.ROLLED_BACK) or "{}")
     if mark.cluster ~= ("%016x"):format(cluster) then return false end
-    program.note(("This state is from a cluster that was put back from an image. It lacks the sales that "
-        .. "`usher restore %s`%s would give."):format(mark.restore,
-        mark.machine and " on the machine of " .. mark.machine or ""))
+    program.note("This state is from a cluster that was put back from an image, and lacks later sales. "
+        .. "`usher restore --put-back` looks for them.")
     return true
 end
 

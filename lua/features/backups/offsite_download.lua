@@ -5,13 +5,17 @@ local offsite_reader = require "features.backups.offsite_reader"
 local program = require "console.program"
 local s3 = require "base.s3"
 
+local M = {}
+
 local function variable(name)
     local value = os.getenv(name)
     return value ~= "" and value or nil
 end
 
 --- Returns the store's settings, which have the same rules as those of a profile.
-local function account_of(url)
+---@param url string
+---@return S3Account
+function M.account(url)
     local catalog = require "features.settings.catalog"
     local texts = { ["offsite.url"] = url, ["offsite.region"] = variable "AWS_REGION" or "us-east-1" }
     for key, name in pairs { key_id = "AWS_ACCESS_KEY_ID", secret = "AWS_SECRET_ACCESS_KEY" } do
@@ -32,6 +36,14 @@ local function sender(server)
         return nil, status.message
     end
     return s3.patient(send, native.sleep_ms, true)
+end
+
+--- Connects to a store. The connection ends once the result is garbage.
+---@param account S3Account|{ ca: string? }
+---@return S3Folder
+function M.open(account)
+    local server = native.http_server(account.url:match "^https?://[^/]+", account.ca or variable "AWS_CA_BUNDLE")
+    return s3.open(account, sender(server), function() return os.time() * 1000 end)
 end
 
 local function check(path, ok, why) return ok or program.fail("IO", ("cannot write %s: %s"):format(path, why)) end
@@ -55,12 +67,11 @@ end
 ---@param folder string It is created if its parent exists.
 ---@param only_newest boolean Whether to skip what precedes the newest full backups.
 ---@return OffsiteDownload
-return function(url, folder, only_newest)
-    local account, is_fetched = account_of(url), {}
+function M.fetch(url, folder, only_newest)
+    local account, is_fetched = M.account(url), {}
     local download = { url = account.url, lost = {} }
     local function fetch(is_short)
-        local server <close> = native.http_server(account.url:match "^https?://[^/]+", variable "AWS_CA_BUNDLE")
-        local store, files = s3.open(account, sender(server), function() return os.time() * 1000 end), {}
+        local store, files = M.open(account), {}
         download.stored = download.stored or offsite_files.list(store)
         for _, file in ipairs(offsite_reader.choose(download.stored, { only_newest = is_short })) do
             files[#files + 1], is_fetched[file] = not is_fetched[file] and file or nil, true
@@ -78,3 +89,5 @@ return function(url, folder, only_newest)
     end
     return download
 end
+
+return M

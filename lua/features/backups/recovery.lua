@@ -93,7 +93,7 @@ local function check_backups(o, profile, node)
     if not o.offsite then return end
     local folder, remover = require("console.files").temporary_folder "usher-recover-"
     local _ <close> = remover
-    require "features.backups.offsite_download"(o.offsite, folder, true)
+    require("features.backups.offsite_download").fetch(o.offsite, folder, true)
     check_archive(profile, node, folder, o.offsite, "--offsite " .. o.offsite)
 end
 

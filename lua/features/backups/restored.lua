@@ -23,6 +23,14 @@ M.CLOSED, M.ROLLED_BACK, M.TWICE = stored.closed.prefix, stored.rolled_back.key,
 ---@field folders? string The `folders` of the History that was restored.
 ---@field expected? string In the same form, the folders that may have another history.
 ---@field conflicts? integer How many the last complete run of `carry-over` has left.
+---@field missing? string After a put-back, what is known of the changes that nobody has carried over or abandoned.
+---@field put_back? PutBackRest
+
+--- What `restore --put-back` has left for `carry-over`.
+---@class PutBackRest
+---@field node string The node that has the archive.
+---@field parts CarryFrom[] The histories of other clusters in it.
+---@field asides table<string, integer> Up to which entry it has what the store keeps aside under each label.
 
 ---@alias CarryOutcome "carried"|"left"|"kept"
 
@@ -34,8 +42,10 @@ function M.source(tx) return tx:get(SOURCE) end
 ---@param tx Tx
 ---@param cluster string
 ---@param url string
-function M.set_store_source(tx, cluster, url)
-    tx:set(SOURCE, { cluster = tostring(cluster), restored_index = 0, restored_at = tx.now, archive = tostring(url) })
+---@param missing? string
+function M.set_store_source(tx, cluster, url, missing)
+    tx:set(SOURCE, { cluster = tostring(cluster), restored_index = 0, restored_at = tx.now, archive = tostring(url),
+        missing = missing })
 end
 
 ---@param source RestoreSource
@@ -44,10 +54,36 @@ function M.is_put_back(source) return source.archive:find "^https?://" ~= nil en
 
 ---@param tx Tx
 ---@param conflicts? integer Nil while a run is in progress.
-function M.set_conflicts(tx, conflicts)
+---@param missing? string What they are about.
+function M.set_conflicts(tx, conflicts, missing)
     local source = assert(M.source(tx))
     source.conflicts = conflicts
+    if conflicts == 0 then source.missing = nil end
+    if source.missing and missing then source.missing = missing end
     tx:set(SOURCE, source)
+end
+
+---@param source { missing: string }
+---@return string
+function M.missing_text(source)
+    local text = "changes from the put-back have not been carried over"
+    return source.missing == "" and text or text .. ": " .. source.missing
+end
+
+--- Returns why sales, jobs and the refunds of payments without an order must not resume, or nil.
+---@param get fun(key: string): any Reads a stored value.
+---@return { code: string, message: string, hint: string }?
+function M.objection(get)
+    local mark, source = get(M.ROLLED_BACK), get(SOURCE)
+    local restored_at = get(require("features.plugins.stored").restored_at.key) or 0
+    -- A restore or a recovery keeps the mark, but ends what it says. A mark of version 0.5.0 has only a time.
+    if mark and (restored_at == mark.restored_at or not mark.restored_at and restored_at < mark.since) then
+        return { code = "CONFLICT", hint = "follow the advice of `doctor`",
+            message = "this cluster's data was put back from an image, and lacks later changes" }
+    end
+    if not (source and source.missing) then return nil end
+    return { code = "CONFLICT", message = M.missing_text(source),
+        hint = "run `carry-over`, and decide what it lists; `carry-over --abandon` gives them up" }
 end
 
 --- `version` identifies the archive's version of the subject, so that a longer archive or another restore starts anew.

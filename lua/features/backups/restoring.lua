@@ -236,6 +236,16 @@ function M.offer_closed(o)
         .. "Start with sales closed until `usher reopen-sales`?")
 end
 
+--- Returns the result of a restore as JSON.
+---@param summary table
+---@param is_dry_run? boolean
+---@param members? string[] Further JSON members.
+---@return string
+function M.report(summary, is_dry_run, members)
+    local own = ordered.members(summary, is_dry_run and STATE_KEYS or NEW_KEYS .. STATE_KEYS)
+    return "{" .. table.concat(program.join(members or {}, { own }), ",") .. "}"
+end
+
 --- Creates the data directory of a new cluster's first node, or only loads the state for --dry-run. After an error,
 --- nothing has changed.
 ---@param o Invocation
@@ -262,8 +272,7 @@ function M.restore(o, profile, point, address, directory)
             program.note("The store has files that were set aside. Run `usher carry-over` to add any sales in them.")
         end
     end
-    table.insert(members, ordered.members(summary, o.dry_run and STATE_KEYS or NEW_KEYS .. STATE_KEYS))
-    return "{" .. table.concat(members, ",") .. "}", summary
+    return M.report(summary, o.dry_run, members), summary
 end
 
 return M

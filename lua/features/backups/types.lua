@@ -13,6 +13,7 @@ object("RestoreStatus", "The result of `restore-status`. Without `cluster`, ther
     { "archive?", "string", "The archive's directory, or the store with the changes that were set aside." },
     { "backup?", "string", "The backup that was given to `restore`." },
     { "conflicts?", "integer", "How many conflicts `carry-over` has left. It is absent until a run has completed." },
+    { "missing?", "string", "After a put-back, the known changes that nobody has carried over or abandoned." },
     { "events_closed", "integer", "The number of events that wait for `reopen-sales`." },
     { "index?", "integer", "The log index of the state that was read." },
 })
@@ -30,9 +31,10 @@ object("CarriedOver", "The result of `carry-over`.", {
 
 object("CarryConflict", "Something that `carry-over` cannot decide.", {
     { "subject", "string", "An order's ID, `policy`, `plugin:NAME`, `codes`, `code:CODE`, `record:NAME`, "
-        .. "`event:ID` or `archive`." },
+        .. "`event:ID`, `commands` or `archive`." },
     { "kind", "'seat-taken'|'event-missing'|'event-cancelled'|'changed-here'|'refund-unknown'|'rejected'"
-        .. "|'code-overused'|'data'|'import'|'archive'|'used-twice'|'other-chart'", "The kind of conflict." },
+        .. "|'code-overused'|'data'|'import'|'archive'|'used-twice'|'other-chart'|'commands'",
+        "The kind of conflict." },
     { "text", "string", "What is wrong." },
     { "what_to_do", "string", "The commands that resolve it." },
 })
@@ -41,6 +43,16 @@ object("CarryStep", "The result of `carry-step`.", {
     { "results", "any[]", "The results of the items that were handled." },
     { "already?", "true", "The request ID was used before." },
     INDEX,
+})
+
+object("PutBackStep", "The result of `put-back-step`. With a file's name, it has only `data`.", {
+    { "cluster?", "string", "The ID of the node's cluster, if it has one." },
+    { "index?", "integer", "The last entry that the node has applied." },
+    { "serves?", "boolean", "Whether the node is ready, and is neither behind nor a copy." },
+    { "is_behind?", "boolean", "Whether its cluster has found that it lacks changes." },
+    { "first?", "string", "The node on whose machine `usher restore --put-back` runs first." },
+    { "files?", "string[]", "The files of its archive." },
+    { "data?", "string", "A part of the file, in base64. It is empty at the end." },
 })
 
 object("SalesReopened", "The result of `reopen-sales`.", {

@@ -3,11 +3,12 @@
 local check_profile = require "console.machine.profile_check"
 local files = require "console.files"
 local native = require "console.native"
+local node_process = require "console.machine.node_process"
 local program = require "console.program"
-local shell = require "features.setup.shell"
+local shell = require "console.machine.shell"
 
 local PRIVATE, READABLE = tonumber("700", 8), tonumber("755", 8)
-local USER, STOP_MS = "usher", 60000
+local USER = "usher"
 local JOINING = "joining" -- The file that lists `nodes` until the machine has joined.
 
 --- Closing it stops the child process, and removes the new files unless `keep` was called.
@@ -164,36 +165,11 @@ function Machine:start()
     self.pid = pid or program.fail("IO", "cannot start the node: " .. why)
 end
 
---- Returns the process that has locked a file. Its command line would not do, because a node in another container can
---- have the same.
----@param path string
----@return string? pid
-local function holder_of(path)
-    local locks <close> = io.open "/proc/locks"
-    local has_open = 'for fd in /proc/"$1"/fd/*; do [ ! "$fd" -ef "$0" ] || exit 0; done; exit 1'
-    for pid in (locks and locks:read "a" or ""):gmatch "%d+: FLOCK +ADVISORY +WRITE (%d+)" do
-        if shell("sh", "-c", has_open, path, pid) then return pid end
-    end
-end
-
----@param pid string
----@return boolean is_running It is false for a process that has ended but is not yet reaped.
-local function is_running(pid)
-    local command_line <close> = io.open(("/proc/%s/cmdline"):format(pid))
-    return command_line ~= nil and command_line:read(1) ~= nil
-end
-
 --- Stops the node, whoever has started it, and waits until it has let go of its data directory.
 ---@param directory string
 function Machine:stop(directory)
-    local lock = directory .. "/lock"
-    local pid = not self.is_service and holder_of(lock)
-    if pid then shell("sh", "-c", 'kill "$0"', pid) end
     if self.is_service then must_run(self:log_hint(), "systemctl", "stop", ("usher@%d"):format(#self.nodes - 1)) end
-    local deadline = native.now_ms() + STOP_MS
-    -- The lock ends with the journal, and the node may write other files after that.
-    while pid and is_running(pid) and native.now_ms() < deadline do native.sleep_ms(100) end
-    if native.file_kind(lock) and not shell("flock", "-w", pid and "1" or "0", lock, "true") then
+    if not node_process.stop(directory) then
         program.fail("CONFLICT", "the copy's node still runs, so nothing was changed", "stop it, and try again")
     end
 end

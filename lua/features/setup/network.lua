@@ -1,7 +1,7 @@
 --- Checks host names, DNS records and ports before `usher init` writes anything.
 local native = require "console.native"
 local program = require "console.program"
-local shell = require "features.setup.shell"
+local shell = require "console.machine.shell"
 
 local M = {}
 

@@ -1,6 +1,6 @@
 --- Replaces a profile or a secret, so that a crash leaves either the old file or the new one.
 local program = require "console.program"
-local shell = require "features.setup.shell"
+local shell = require "console.machine.shell"
 
 ---@param path string
 ---@param text string

@@ -29,7 +29,7 @@ end
 ---@param folder string A temporary one.
 function M.fetch(o, folder)
     if o.backup then return end
-    o.download = require "features.backups.offsite_download"(o.restore, folder, true)
+    o.download = require("features.backups.offsite_download").fetch(o.restore, folder, true)
     o.archive, o.is_temporary, o["until"] = folder, true, "end"
     o.accepts_loss, o.has_only_recovery_key = true, true
 end

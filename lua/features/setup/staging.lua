@@ -96,6 +96,7 @@ function M.start(machine, call, certificate)
     if lacks_contacts then remove_contacts(call) end
     machine:keep()
     if certificate then call("store-certificate", "issued", certificate) end
+    if call "restore-status".missing then call("carry-over", "--abandon") end -- Only the original can finish that.
     call("jobs", "resume")
 end
 

@@ -156,8 +156,8 @@ describe("a server with an off-site store", function()
         sell(m, "A9")
         m:stop()
         start(live)
-        local question = "decide which.*were tests[^;]*promote %-%-force.*are real"
-        await(live, "restore +error .*" .. question .. "[^;]*usher restore", "doctor")
+        local question = "only tests[^;]*promote %-%-force"
+        await(live, "restore +error .*usher restore %-%-put%-back.*" .. question, "doctor")
         assert.matches("CONFLICT .*lacks changes.*" .. question, select(2, live:run "promote"))
         assert.matches('"ready":true', readiness(live))
         assert.matches("is live now", select(2, live:run("promote", "--force")))

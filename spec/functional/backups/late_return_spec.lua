@@ -74,21 +74,20 @@ describe("the node with the lost sales", function()
             raise_term(term + case.terms)
             sell("B", case.sold)
             c:start(3)
-            local options = process.wait_for("the advice", 30, function()
-                return select(2, c:run("doctor", "--at", c.nodes[1].address, "-w", "json")):match "`usher restore (.-)`"
+            process.wait_for("the advice", 30, function()
+                return select(2, c:run("doctor", "--at", c.nodes[1].address, "-w", "json"))
+                    :find("`usher restore --put-back` on the machine of " .. away, 1, true)
             end)
             process.wait_for("the closure", 30, function() return c:must(1, "event", "1").status == "closed" end)
             process.wait_for("the quarantine", 30, function()
                 return not case.is_quarantined or c:call(1, "doctor"):find(away .. " has quarantined itself", 1, true)
             end)
             await_archives(1, 2)
-            kill_all()
 
-            shell "rm -r default"
-            local words = { cluster.usher, "restore", "--file", c.config }
-            for word in options:gmatch "%S+" do words[#words + 1] = word end
-            local status, _, err = process.run(words)
+            local status, _, err = process.run { cluster.usher, "restore", "--put-back", "--file", c.config,
+                "--id", "2" }
             assert.equal(0, status, err)
+            kill_all()
             start(3)
             assert.same({}, c:must(3, "carry-over").conflicts)
             assert.equal(case.lost + case.sold, #c:must(3, "orders"))

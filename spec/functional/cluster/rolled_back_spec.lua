@@ -26,7 +26,8 @@ local function open_venue(n, wait)
     local store = wait ~= false and stores.start() or nil
     local c = cluster.new { n = n, start = false,
         profile = ('master_key = %q, archive = ARCHIVE'):format(("k"):rep(32)) }
-    local archive = ("{ dir = %q, offsite_wait = %q }"):format(c.dir .. "/archive", wait or "10m")
+    local archive = ("{ dir = %q, offsite_wait = %q, alive_for = '8s' }")
+        :format(c.dir .. "/archive", wait or "10m")
     files.write(c.config, (files.read(c.config):gsub("ARCHIVE", archive)))
     local v = setmetatable({ c = c, store = store }, Venue)
     v:start()
@@ -81,14 +82,14 @@ end
 local function run(...)
     local status, out, err = process.run({ cluster.usher, ... }, { env = stores.ENV })
     assert.equal(0, status, out .. err)
-    return out
+    return out .. err
 end
 
 --- Returns what the restore that a row of `doctor` advises would do.
 local function dry_run(c, row)
-    local words = { "restore", "--dry-run", "--file", c.config }
-    for word in row.advice:match "`usher restore (.-)`":gmatch "%S+" do words[#words + 1] = word end
-    return run(table.unpack(words))
+    local first, id = row.advice:match "`usher restore %-%-put%-back` on the machine of ([^,]+)", 0
+    for i, node in ipairs(c.nodes) do id = node.address == first and i - 1 or id end
+    return run("restore", "--put-back", "--dry-run", "--file", c.config, "--id", tostring(id))
 end
 
 --- Checks that nothing is sold or destroyed, whatever the operator tries, and that the advised restore has the sale.
@@ -108,9 +109,9 @@ local function assert_noticed(v, contents)
     for _, words in ipairs(commands) do
         assert.matches("^CONFLICT .*put back from an image", select(2, c:call(1, table.unpack(words))))
     end
+    assert.matches("orders_live +1", dry_run(c, doctor_row(c, "restore", "put back from an image")))
     v:each "kill"
     assert.is_nil(contents and v.store:lost_since(contents))
-    assert.matches("orders_live +1", dry_run(c, row))
 end
 
 for _, n in ipairs { 1, 3 } do
@@ -276,10 +277,9 @@ describe("a single node that is put back from an image that is older than a rest
     end
 
     local function follow_advice()
-        replace(process.wait_for("the advice to restore", 30, function()
-            local advice = doctor_row(c, "restore", "put back").advice
-            return not advice:find "^wait" and advice:match "stop every node.*`usher restore (.-)`"
-        end))
+        assert.matches("^run `usher restore %-%-put%-back`", doctor_row(c, "restore", "put back").advice)
+        restore "--put-back"
+        v:start()
         assert.same({}, process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end).conflicts)
     end
 
@@ -364,8 +364,8 @@ describe("a minority that is put back from an image", function()
         local row = doctor_row(c, "restore", "put back from an image")
         assert.matches("^DENIED", select(2, c:call(1, "book", "1", "cy", "A2")))
         if then_do then then_do() end
-        v:each "kill"
         assert.matches("orders_live +2", dry_run(c, row))
+        v:each "kill"
     end
 
     it("closes sales if it forms a majority with a node that has missed a sale", function()

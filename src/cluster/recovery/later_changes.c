@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
+#include "cluster/core/client_changes.h"
 #include "store/jobs.h"
 #include "store/ledger/ledger.h"
 #include "store/order_copy.h"
@@ -293,6 +294,60 @@ static void compare_states(struct two_states *t)
     buf_free(&t->new_copy);
 }
 
+/* ---- Commands ---- */
+
+static bool is_about_event(enum effect_kind kind)
+{
+    return kind <= EFFECT_EVENT_REMOVE || kind == EFFECT_BLOCK || kind == EFFECT_UNBLOCK ||
+           kind == EFFECT_CHART_REMOVE || kind == EFFECT_EVENT_RECHART;
+}
+
+/* The states' orders and ledgers show what the other kinds have done. */
+static bool is_about_values(enum effect_kind kind)
+{
+    return kind == EFFECT_KV_SET || kind == EFFECT_POLICY_PUT || kind == EFFECT_RECORD_SET ||
+           kind == EFFECT_JOB || kind == EFFECT_RESULT || kind == EFFECT_EMIT ||
+           kind == EFFECT_STAMP;
+}
+
+/* Lists a client's command that has changed an event or a chart, or has touched no order. */
+static void put_command(struct buf *out, uint64_t index, const struct entry_tx *tx)
+{
+    struct reader r;
+    struct effect f;
+    struct error e;
+    struct buf scratch = BUF_INIT;
+    bool has_event = false, has_order = false;
+    reader_init(&r, tx->effects.data, tx->effects.len);
+    while (!has_event && reader_left(&r) > 0 && effect_decode(&r, &f, &scratch, &e) == 0) {
+        has_event = is_about_event(f.kind);
+        has_order = has_order || !is_about_values(f.kind);
+    }
+    if (has_event || !has_order) {
+        begin_line(out, "command");
+        json_field_int(out, "index", (int64_t)index);
+        json_field_string(out, "command", tx->command);
+        put_unless_empty(out, "changed", has_event ? f.id : SPAN_EMPTY);
+        end_line(out);
+    }
+    buf_free(&scratch);
+}
+
+static int put_commands(void *out, const struct archive_entry *entry, struct error *e)
+{
+    struct entry_head head = { 0 };
+    struct entry_tx tx;
+    struct reader r;
+    int rc = entry->data.len > 0 ? entry_open(&r, entry->data.data, entry->data.len, &head, e) : 0;
+    for (uint32_t i = 0; rc == 0 && i < head.transactions; i++) {
+        rc = entry_next(&r, &tx, e);
+        if (rc == 0 && tx.code == 0 && is_client_change(&tx)) {
+            put_command(out, entry->index, &tx);
+        }
+    }
+    return rc;
+}
+
 /* ---- Loading ---- */
 
 /* Loads the state at the restore point, and sets *file to from->file if it needed that backup. */
@@ -339,6 +394,11 @@ int later_changes_read(struct env *env, const struct later_source *from, struct 
         end_line(out);
         compare_states(
             &(struct two_states){ out, before, after, from->order_prefix, BUF_INIT, BUF_INIT });
+        const struct archive_walk later = { .cluster_id = from->cluster_id,
+                                            .first = point.head.index + 1,
+                                            .cb = put_commands,
+                                            .arg = out };
+        (void)archive_walk(a, &later, &problem); /* `incomplete` has reported any damage. */
         rc = out->failed ? error_set(e, ERR_NOMEM, "out of memory for the later changes") : 0;
     }
     store_free(before);

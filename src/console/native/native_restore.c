@@ -1,4 +1,5 @@
 /* The steps of `usher restore`, which lua/features/backups/restoring.lua combines. */
+#include "base/json.h"
 #include "base/program.h"
 #include "base/ticket_cipher.h"
 #include "cluster/core/core_mark.h"
@@ -9,12 +10,13 @@
 #include "console/programs/data/restore_find.h"
 #include "console/programs/data/restore_later.h"
 #include "console/programs/offline.h"
-#include "script/config.h"
+#include "script/live_profile.h"
 
 #define RESTORER_CLASS "usher.restorer"
 
 struct restorer {
     struct offline loop;
+    const struct config *config;
     const char *const *keys;
     struct archive *archive;
     struct store *store; /* The state to restore. */
@@ -144,6 +146,28 @@ static int stored(lua_State *L)
     return 1;
 }
 
+static int offsite(lua_State *L)
+{
+    struct restorer *r = check_restorer(L);
+    struct buf settings = BUF_INIT, json = BUF_INIT;
+    struct config live;
+    luaL_argcheck(L, r->store != NULL, 1, "no state is loaded");
+    live_profile_put_settings(r->store, &settings);
+    const int code = config_overlay(r->config, buf_span(&settings), &live, &r->error);
+    buf_free(&settings);
+    native_check(L, code, &r->error);
+    buf_put_u8(&json, '{');
+    if (live.offsite.url != NULL) {
+        json_field_string(&json, "url", span_of(live.offsite.url));
+        json_field_string(&json, "region", span_of(live.offsite.region));
+        json_field_string(&json, "key_id", span_of(live.offsite.key_id));
+        json_field_string(&json, "secret", span_of(live.offsite.secret));
+    }
+    buf_put_u8(&json, '}');
+    config_free(&live);
+    return native_result(L, 0, &json, NULL);
+}
+
 static int newest(lua_State *L)
 {
     struct restorer *r = check_restorer(L);
@@ -229,6 +253,7 @@ int native_restorer(lua_State *L)
         { "find", find },
         { "load", load },
         { "stored", stored },
+        { "offsite", offsite },
         { "newest", newest },
         { "check_directory", check_directory },
         { "write_directory", write_directory },
@@ -236,6 +261,7 @@ int native_restorer(lua_State *L)
     };
     const struct config *config = luaL_checkudata(L, 1, "usher.config");
     struct restorer *r = native_new_object(L, sizeof *r, RESTORER_CLASS, methods, release_restorer);
+    r->config = config;
     r->keys = (const char *const *)config->backup_keys;
     native_check(L, offline_open(&r->loop, &r->error), &r->error);
     return 1;

@@ -20,23 +20,14 @@ end
 local function status(tx)
     local result = restored().source(tx) or {} --[[@as table]]
     result.events_closed = count_closed(tx)
-    result.folders, result.expected, result.digest = nil, nil, nil
+    result.folders, result.expected, result.digest, result.put_back = nil, nil, nil, nil
     return result
 end
 
 local function restored_at(tx) return tx:get(require("features.plugins.stored").restored_at.key) or 0 end
 
---- A restore or a recovery keeps the mark, but ends what it says. A mark of version 0.5.0 has only a time.
-local function check_not_put_back(tx)
-    local mark = tx:get(restored().ROLLED_BACK)
-    if mark and (restored_at(tx) == mark.restored_at or not mark.restored_at and restored_at(tx) < mark.since) then
-        deny { code = "CONFLICT", hint = "follow the advice of `doctor`",
-            message = "this cluster's data was put back from an image, so it would sell seats again" }
-    end
-end
-
 local function reopen_sales(tx)
-    check_not_put_back(tx)
+    require("features.backups.resuming").check(tx)
     local result = { opened = 0 }
     for key in function() return tx:key_at(restored().CLOSED, 1) end do
         if budget.is_spent(tx, "step") then
@@ -93,7 +84,7 @@ function actions.decide(tx, item)
 end
 
 function actions.conflicts(tx, item)
-    restored().set_conflicts(tx, item.count)
+    restored().set_conflicts(tx, item.count, item.missing)
     for _, key in ipairs((item.count or 0) == 0 and tx:keys(restored().TWICE, nil, KEYS_PER_PAGE) or {}) do
         tx:set(key, nil)
     end
@@ -138,7 +129,7 @@ function actions.withdraw(tx)
 end
 
 function actions.source(tx, item)
-    restored().set_store_source(tx, item.cluster, item.archive)
+    restored().set_store_source(tx, item.cluster, item.archive, item.missing)
     return true
 end
 
@@ -183,7 +174,7 @@ return {
         example = "reopen-sales",
         description = [[Opens the events that were open at the restored point, except for those that have been cancelled
             or turned into drafts since. If the response has `next`, run the command again.]],
-        errors = { CONFLICT = "The cluster was put back from an image, and has not been restored since." },
+        errors = { CONFLICT = "The cluster was put back from an image, and changes are still missing." },
         run = reopen_sales,
         again = function(tx) return { opened = 0, next = tx:key_at(restored().CLOSED, 1) and "reopen-sales" } end,
     },

@@ -55,18 +55,18 @@ local function put_restored_first(node, list, source, archive)
     end
 end
 
---- Says why an archive with only one history should have another, if it should.
+--- Says why the archive may lack a history, if it may.
 ---@param source RestoreSource
----@param history? History
-local function missing_folders(node, source, history)
+---@param list History[]
+local function missing_folders(node, source, list)
+    if list[2] and not source.put_back then return nil end
     local mark = node.stored(stored.rolled_back.key) --[[@as RollbackMark?]]
-    if mark and mark.cluster == source.cluster then
-        return ("the restored history is that of data that was put back, and lacks what `restore %s` would give%s")
-            :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
+    if mark and mark.cluster == source.cluster and not list[2] then
+        return "the restored history is that of data that was put back, and lacks later changes"
     end
     local lacking = {}
     for name in (source.expected or ""):gmatch "[^/]+" do
-        if not histories.having({ history }, name)[1] then lacking[#lacking + 1] = name end
+        if not histories.having(list, name)[1] then lacking[#lacking + 1] = name end
     end
     return lacking[1] and "nodes were put back from an image, and it has no folder of " .. table.concat(lacking, ", ")
 end
@@ -81,23 +81,30 @@ function M.find(node, req, mistake)
     local objection, hint = copy_archives.objection(req.archive or "")
     if objection and not select(2, node.gate()) then reject("CONFLICT", objection, hint) end
     local compared, message, code = node.compare_folders(archive, tonumber(source.cluster, 16), source.restored_index)
-    local list = histories.of(compared or reject(code, message, M.UNREADABLE))
+    local advice = source.put_back and ("run it with --at %s, or give --archive DIR"):format(source.put_back.node)
+    local list = histories.of(compared or reject(code, message, advice or M.UNREADABLE))
     local rest = { archive = archive, cluster = source.cluster, index = source.restored_index,
         backup = req.backup or source.backup, digest = source.digest }
-    if not list[2] then
-        rest.incomplete = missing_folders(node, source, list[1])
-        return { { mistake = mistake, open = function(use) use(rest) end } }
-    end
+    rest.incomplete = missing_folders(node, source, list)
+    local others = source.put_back and source.put_back.parts or {}
+    if not (list[2] or others[1]) then return { { mistake = mistake, open = function(use) use(rest) end } } end
     put_restored_first(node, list, source, archive)
     local parts = {}
     for i, history in ipairs(list) do
         local index, is_exact = histories.fork(list, i)
         local from = i == 1 and rest or { archive = archive, cluster = source.cluster, index = index,
             history = history.name }
-        from.folders, from.incomplete = history.folders, not is_exact
-            and ("it does not show what %s has changed up to entry %d"):format(history.name, index) or nil
+        from.folders = history.folders
+        if not is_exact then
+            from.incomplete = ("it does not show what %s has changed up to entry %d"):format(history.name, index)
+        end
         parts[i] = { subject = "history:" .. history.name, version = history.folders,
             mistake = i == 1 and mistake or nil, open = function(use) use(from) end }
+    end
+    for _, from in ipairs(others) do
+        from.archive = archive
+        parts[#parts + 1] = { subject = ("history:%s-%s"):format(from.history, from.cluster), version = from.folders,
+            open = function(use) use(from) end }
     end
     return parts
 end

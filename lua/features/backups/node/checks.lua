@@ -7,7 +7,6 @@ local restored = require "features.backups.restored"
 local rollback = require "features.backups.node.rollback"
 local row = require("base.health").row
 local mandate = require "features.backups.node.mandate"
-local uploader = require "features.backups.node.uploader"
 
 local function used_twice(node)
     local texts = {}
@@ -32,18 +31,15 @@ end
 
 local function check_restore(view)
     local problem = rollback.problem(view.node)
-    if problem then
-        local state = uploader.state(view.node)
-        -- The copy's own sales must have been set aside in the store.
-        local first = state and not state.aside_index and problem.uses_store
-            and "wait until the check `offsite` says that the store is ready; then " or ""
-        return row("restore", "error", problem.message, first .. problem.advice)
-    end
+    if problem then return row("restore", "error", problem.message, problem.advice) end
     local rows = {}
     local function warn(text, advice) rows[#rows + 1] = row("restore", "warn", text, advice) end
     local status = usher.call("usher:restore-status", { ["local"] = true })
     if not status then return end -- Other checks say why this node cannot read.
-    if status.cluster and not status.conflicts and restored.is_put_back(status) then
+    if status.missing and not status.conflicts then
+        warn(restored.missing_text(status),
+            "run `carry-over` before `jobs resume`; if they were tests, run `carry-over --abandon`")
+    elseif status.cluster and not status.conflicts and restored.is_put_back(status) then
         warn("the sales and refunds that are set aside in the store have not been carried over",
             "run `carry-over` before `jobs resume`")
     elseif status.cluster and not status.conflicts then

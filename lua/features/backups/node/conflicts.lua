@@ -87,6 +87,10 @@ local KINDS = {
         return "the old cluster has removed this imported order, but " .. found.message,
             "it has lost its old barcodes; cancel it if it is not valid, and then run `carry-over --keep #`"
     end,
+    commands = function(found)
+        return "the other history also has these changes, which `carry-over` does not repeat: " .. found.text,
+            "repeat those that you still want, and then run `carry-over --keep #`"
+    end,
     archive = function(found)
         return ("the archive was read up to entry %d, and is incomplete: %s"):format(found.index, found.message),
             "add another node's folder to it" .. AGAIN .. "; `carry-over --keep #` gives the rest up"

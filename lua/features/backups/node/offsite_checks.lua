@@ -48,7 +48,7 @@ function M.check(view)
     if state.aside_index and mandate.contest() then
         row.text, row.advice = ("%s keeps this node's changes aside"):format(state.account.url), "see the check `copy`"
     elseif state.aside_index and state.remote then
-        row.text = ("%s keeps the later history, and is ready for the restore"):format(state.account.url)
+        row.text = ("%s keeps the later history, and this node's changes aside"):format(state.account.url)
         row.advice = "see the check `restore`"
     end
     if state.is_waiting and state.sighting.signs and not failure then

@@ -1,10 +1,13 @@
 --- Reads the changes that are set aside in the off-site store, for `doctor` and `carry-over`. They are those of a
 --- cluster that was put back from an image, or that has lost to another.
--- luacheck: read globals sleep
+-- luacheck: read globals json sleep usher
+local ChangeList = require "features.backups.change_list"
 local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
 local mandate = require "features.backups.node.mandate"
+local plans = require "features.backups.node.plan"
+local sorted_keys = require("base.collections").sorted_keys
 local stored_keys = require "features.backups.stored"
 local uploader = require "features.backups.node.uploader"
 
@@ -121,8 +124,9 @@ end
 --- Returns the copies whose changes this cluster lacks, or the one from which it was restored, oldest first.
 ---@param node table
 ---@param cluster string The latter.
+---@param needs_changes? boolean Whether to leave out the copies without a client's change.
 ---@return CarryPart[]
-function M.find(node, cluster)
+function M.find(node, cluster, needs_changes)
     local state = uploader.state(node)
     if not state then
         local message, hint = uploader.trial_problem(node)
@@ -134,13 +138,54 @@ function M.find(node, cluster)
         for _, copy in ipairs(offsite_files.put_back_copies(stored, lacking)) do
             local was_decided = node.stored(stored_keys.done.prefix .. "aside:" .. copy.aside)
                 and is_decided(node, changes_of(node, state.store, stored, copy))
-            if not (is_listed[copy.aside] or was_decided or copy.aside == mandate.record(node).aside) then
+            local is_idle = needs_changes and not changes_of(node, state.store, stored, copy).has_changes
+            if not (is_listed[copy.aside] or was_decided or is_idle
+                or copy.aside == mandate.record(node).aside) then
                 parts[#parts + 1] = part_of(node, state.store, stored, copy)
             end
             is_listed[copy.aside] = true
         end
     end
     return parts
+end
+
+--- Adds what operators have done in a history, and `carry-over` does not repeat. Whatever clients may do concerns
+--- orders or values, which it does.
+---@param changes ChangeList
+---@param plan CarryPlan
+---@return ChangeList changes
+function M.add_commands(changes, plan)
+    local is_left_out = { ["carry-step"] = true }
+    for _, definition in ipairs(plan.commands[1] and assert(usher.call "usher:commands") or {}) do
+        if definition.access == "client" then is_left_out[definition.name] = true end
+    end
+    for _, event in ipairs(sorted_keys(plan.called_off)) do
+        changes:add { command = "called off event", changed = event }
+    end
+    for _, at in ipairs(plan.commands) do
+        local item = plan.line(at)
+        if not is_left_out[item.command:gsub("^usher:", "")] then changes:add(item) end
+    end
+    return changes
+end
+
+--- Keeps a cluster that was behind and has been promoted from resuming, if the store has changes aside that it lacks.
+---@param node table
+function M.note_missing(node)
+    local is_read, aside = pcall(M.look, node)
+    if not (is_read and aside[1]) then return end -- A store that fails stops nothing.
+    local changes, cluster = ChangeList.new(), node.status().cluster
+    for _, part in ipairs(M.find(node, cluster, true)) do
+        part.open(function(from)
+            local line <close> = node.later_changes(from.archive, tonumber(from.cluster, 16), from.index)
+            if not line then return end -- `carry-over` says why.
+            local plan = plans.read(line)
+            M.add_commands(changes, plan)
+            for id in pairs(plan.orders) do changes:add { command = "order", changed = id } end
+        end)
+    end
+    local source = { cluster = cluster, archive = node.offsite().url, missing = changes:text() }
+    assert(usher.call("usher:carry-step", { json.encode { action = "source", items = { source } } }))
 end
 
 return M

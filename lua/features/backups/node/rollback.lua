@@ -10,23 +10,24 @@ local downloads = require "features.backups.node.downloads"
 local offsite_files = require "features.backups.offsite_files"
 local offsite_reader = require "features.backups.offsite_reader"
 local restored = require "features.backups.restored"
-local shell_word = require "base.shell_word"
 local mandate = require "features.backups.node.mandate"
 local successors = require "features.backups.node.successors"
 
 local M = {}
 
 local MESSAGE = "this cluster's data was put back from an image, and lacks later changes"
+local IN_ARCHIVE = "--until end"
 local END = -1 -- For node.try_restore().
 local WAIT_MS, POLL_SECONDS = 5000, 0.02
 
 ---@class RollbackMark
 ---@field cluster string
----@field restore string The options with which `usher restore` gets the later changes.
+---@field restore string Where the later changes were found: IN_ARCHIVE, or "--offsite URL". Up to version 0.8.0,
+--- nodes advise these words as options of `usher restore`.
 ---@field since integer When a node noticed it.
 ---@field index? integer The end of that node's log at its start. Version 0.5.0 stores neither this nor what follows.
 ---@field last? integer The last of the later entries that is known.
----@field machine? string The address of the node whose archive has them, if there are several nodes.
+---@field machine? string The node that takes the way back first, if there are several nodes.
 
 local was_alone ---@type boolean? Whether the node had no other members when it started.
 local has_started, is_holding, has_failed = false, false, false
@@ -66,6 +67,7 @@ end
 ---@field hint string
 ---@field advice string What to do. It is too long for an error's hint.
 ---@field uses_store boolean
+---@field first? string The mark's `machine`.
 
 --- Returns what is wrong, or nil. Only a person knows whether the changes in the store are sales or a clone's tests.
 ---@param node table
@@ -74,10 +76,11 @@ function M.problem(node)
     local mark = not (mandate.is_copy() or mandate.name() == "waiting") and (M.mark(node) or found) or nil
     if not mark then return nil end
     local cause, uses_store = mandate.judgement().cause, mark.restore:find "^%-%-offsite" ~= nil
-    local restore = ("stop every node, move its data directory away, and run `usher restore %s --closed`%s")
-        :format(mark.restore, mark.machine and " on the machine of " .. mark.machine or "")
-    local problem = { code = "CONFLICT", message = MESSAGE, hint = "`usher doctor` says what to do", advice = restore,
-        uses_store = uses_store }
+    local way_back = "run `usher restore --put-back`"
+        .. (mark.machine and (" on the machine of %s, and then on each other machine"):format(mark.machine) or "")
+    local problem = { code = "CONFLICT", message = MESSAGE, hint = "`usher doctor` says what to do",
+        advice = way_back .. "; if another machine has taken over, only stop this one", uses_store = uses_store,
+        first = mark.machine }
     if cause and (cause.runs or cause.runs == nil and cause.theirs.has_moved) then
         problem.message = running_rival(cause)
         problem.advice = "decide which is the real one; if this one is, run `usher promote --force` here; "
@@ -86,14 +89,8 @@ function M.problem(node)
     elseif uses_store then
         problem.message = "this cluster lacks changes that the off-site store has: its data was put back from an "
             .. "image, or a clone or a successor has made them"
-        problem.advice = "decide which is the real one, this cluster or the one that made those changes; if they were "
-            .. "tests, run `usher promote --force` here; if they are real, and another machine goes on with them, only "
-            .. "stop this one; if they are real, and none does, " .. restore
-        problem.hint = "decide which is the real one; if those changes were tests, run `usher promote --force` here; "
-            .. "if they are real, see `usher doctor`"
-    elseif not mark.restore:find(mark.cluster, 1, true) or cause and cause.theirs.has_moved then
-        problem.advice = restore
-            .. "; if the data was restored or moved to a machine that stays in use, only stop this one"
+        problem.advice = problem.advice .. "; if those changes were only tests, run `usher promote --force` here"
+        problem.hint = "see `usher doctor`; if those changes were only tests, run `usher promote --force` here"
     end
     return problem
 end
@@ -137,10 +134,13 @@ local function close_sales(node)
     if problem then log.error(("%s; sales are closed; %s"):format(problem.message, problem.advice)) end
 end
 
-local function report(node, last, options, machine)
+--- The node that has the later changes in its archive goes first. For the store, any node can, so the first stays.
+local function report(node, last, source, machine)
     local status, _, at_start = node.status(), node.archive()
+    local earlier = source ~= IN_ARCHIVE and (M.mark(node) or found) or {}
+    machine = machine or earlier.machine or node.members()[2] and status.address
     if not found or last > found.last then
-        found = { cluster = status.cluster, restore = options, last = last,
+        found = { cluster = status.cluster, restore = source, last = last,
             since = now(), index = at_start.log_index, machine = machine }
     end
     mandate.set_gate(node)
@@ -166,26 +166,13 @@ function M.has_later_archive(node)
         or node.status().ready and lacks(node, at_start.index) or false
 end
 
-local function id_option(node, address)
-    for i, listed in ipairs(node.config().nodes) do
-        if listed == address and i > 1 then return (" --id %d"):format(i - 1) end
-    end
-    return ""
-end
-
-local function report_archive(node, last, options, cluster)
-    local address = node.status().address
-    report(node, last, ("%s%s --cluster %s"):format(options, id_option(node, address), cluster),
-        not was_alone and address or nil)
-end
-
 local function search_archive(node)
     local files = {}
     for name in (node.read_archive() or ""):gmatch "(%S+) %d+" do files[name] = offsite_files.new("", name) end
     local successor = successors.find(node, files, M.has_later_archive(node), function(cluster)
         return node.try_restore(node.archive().folder, END, nil, tonumber(cluster, 16))
     end)
-    if successor then report_archive(node, successor.last_index, "--until end", successor.cluster) end
+    if successor then report(node, successor.last_index, IN_ARCHIVE) end
 end
 
 --- A member whose log cannot take the leader's entries never sees them differ from its archive, so the leader looks.
@@ -195,8 +182,7 @@ local function compare_members(node)
     for _, member in ipairs(status.role == "leader" and status.ready and node.members() or {}) do
         local vitals, address = member.vitals, member.address
         if vitals and (member.other_history or lacks(node, member.shared_commit)) then
-            report(node, vitals.commit, ("--until end --history %s%s --cluster %s")
-                :format(shell_word(address), id_option(node, address), status.cluster), address)
+            report(node, vitals.commit, IN_ARCHIVE, address)
         end
     end
 end
@@ -218,19 +204,12 @@ function M.tick(node)
         return close_sales(node)
     end
     is_in_archive = true
-    -- Other nodes' folders in the same directory may have the copy's entries under the same indices.
-    local history = was_alone and "" or " --history " .. shell_word(node.status().address)
-    report_archive(node, at_start.index, ("--until %d%s"):format(at_start.index, history), node.status().cluster)
+    report(node, at_start.index, IN_ARCHIVE)
 end
 
 -- ---- The store ----------------------------------------------------------------------
 
---- If there are later clusters, `restore` chooses the newest, or asks if one of them may be a trial.
-local function report_store(node, s, last, cluster)
-    local has_later = successors.later_clusters(node, s.remote or offsite_files.list(s.store))[1]
-    report(node, last,
-        "--offsite " .. s.account.url .. (has_later and "" or " --cluster " .. (cluster or node.status().cluster)))
-end
+local function report_store(node, s, last) report(node, last, "--offsite " .. s.account.url) end
 
 --- Closes or opens the events as the signs of life demand.
 ---@param node table
@@ -239,8 +218,7 @@ function M.follow_verdict(node, s)
     local judgement = mandate.judgement()
     if judgement.cause and (judgement.mandate == "behind" or judgement.mandate == "replaced") then
         is_overruling = false
-        local sign = judgement.cause.sign
-        if not M.is_closed(node) then report_store(node, s, sign.index, sign.cluster) end
+        if not M.is_closed(node) then report_store(node, s, judgement.cause.sign.index) end
     elseif judgement.overrules and not M.has_later_archive(node) then
         M.withdraw(node, true)
     end
@@ -363,10 +341,6 @@ function M.compare_store(node, s)
     M.tick(node)
     local status, new, compared, rivals = node.status(), {}, s.compared or {}, mandate.judgement().rivals
     local files = offsite_reader.choose(s.remote, { cluster = status.cluster })
-    if M.problem(node) and files[1] and found and found.last < files[#files].index and not mandate.judgement().cause
-        and lacks(node, files[#files].index) then
-        report_store(node, s, files[#files].index) -- The store has more than the archive.
-    end
     if M.problem(node) or is_disputed() then
         s.compared, s.has_branch = compared, true
         return false

@@ -1,6 +1,7 @@
 --- The signs of life in the off-site store (docs/internals/cluster.md#copies). Each start of a node that is no copy
 --- has its own. All their times are by the store's clock.
 -- luacheck: read globals json
+local json = json or require("base.host").json -- The client has no such global.
 local records = require "features.backups.mandate.record"
 
 local M = {}
@@ -61,7 +62,7 @@ end
 function M.writer(sign) return sign.cluster .. sign.node .. sign.start end
 
 --- Returns the newest sign of each writer, by its key.
----@param store GuardedStore
+---@param store GuardedStore|S3Folder
 ---@return table<string, LifeSign>
 function M.read(store)
     local signs, keys = {}, {}

@@ -436,7 +436,7 @@ end
 ---@param node table
 function M.finish(node)
     local s, index = M.state(node), node.status().applied
-    if not s or s.is_waiting then return end
+    if not s or s.is_waiting or rollback.has_later_archive(node) then return end
     local function stored() return s.aside_index or s.index end
     local signs_off = s.sighting.signed and not rollback.problem(node)
     lookout.stop()

@@ -55,8 +55,8 @@ end
 --- Downloads the off-site store into the folder o.archive.
 local function download(o)
     local only_newest = o.is_temporary and o["until"] == "end" and not o.find
-    o.download = program.amending(program.as_failure, require "features.backups.offsite_download", o.offsite, o.archive,
-        only_newest)
+    o.download = program.amending(program.as_failure, require("features.backups.offsite_download").fetch, o.offsite,
+        o.archive, only_newest)
 end
 
 local function choose_archive(o, profile, is_trial)
@@ -69,7 +69,17 @@ local function choose_archive(o, profile, is_trial)
     end
 end
 
+local function go_back(o)
+    for _, name in ipairs { "until", "archive", "find", "copy", "no-contacts" } do
+        if o[name:gsub("-", "_")] then program.usage_error(o, "--put-back takes no --" .. name) end
+    end
+    if o.args[1] then program.usage_error(o, "--put-back takes no FILE") end
+    program.amending(program.as_failure, require "features.backups.way_back.steps", o)
+end
+
 local function run(o)
+    if o.put_back then return go_back(o) end
+    if o.force then program.usage_error(o, "--force needs --put-back") end
     o.backup, o["until"] = o.args[1], o["until"] or (o.find or o.offsite) and "end"
     check_arguments(o)
     local profile, id, directory = node_choice.find(o)
@@ -103,8 +113,8 @@ end
 return {
     position = 130, client = "config file user w", since = "0.1.0", summary = "Create a new cluster from a backup",
     description = "Creates the data directory of a new one-node cluster from a [backup](../operate/backup.md). The "
-        .. "directory must be empty. Start the node afterwards, and add the others with `add-node`. The new cluster's "
-        .. "jobs are paused until `jobs resume`.",
+        .. "directory must be empty, except with `--put-back`. Start the node afterwards, and add the others with "
+        .. "`add-node`. The new cluster's jobs are paused until `jobs resume`.",
     example = "usher restore monday.usher --id 0 --data restored",
     args = { { "file", "file", optional = true,
         help = "the backup file. With `--until`, it defaults to a backup in the archive" } },
@@ -119,9 +129,12 @@ return {
             help = "a node's folder whose history to restore, if the folders differ" },
         { "find", "string", meta = "WORDS",
             help = "restores nothing, and lists the newest 200 archived commands that match all words" },
+        { "put-back", "bool", help = "the [way back](../operate/recover.md#a-node-was-put-back-from-an-image) after "
+            .. "machines were put back from an image. It stops the node, and sets its data aside" },
+        { "force", "bool", help = "with `--put-back`, go on despite the reasons for a refusal" },
         { "copy", "bool", help = "makes the new cluster a [copy](../operate/copies.md), until `usher promote`" },
         { "closed", "bool", help = "closes all events until `reopen-sales`" },
-        { "yes", "bool", help = "do not ask whether to close the events" },
+        { "yes", "bool", help = "do not ask whether to close the events, or to carry out the plan" },
         { "dry-run", "bool", help = "verifies the state and prints the result, but writes nothing" },
         { "id", "string", meta = "N", help = "the position of the node's address in the profile's `nodes`" },
         { "data", "file", meta = "DIR", help = "the node's data directory. Defaults to `data/PROFILE/ADDRESS`" },

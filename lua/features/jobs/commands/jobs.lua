@@ -189,7 +189,14 @@ function actions.pause(tx, req)
     return queues_in(tx, scope)
 end
 
-actions.resume = actions.pause
+--- What a feature's file `resuming.lua` returns.
+---@class FeatureResuming
+---@field check fun(tx: Tx) Rejects the request if jobs must not resume yet.
+
+function actions.resume(tx, req)
+    require("base.feature_files").caller "resuming".each("check", tx)
+    return actions.pause(tx, req)
+end
 
 --- Returns the response when a client resends a `jobs` request that was already applied. Changes nothing.
 local function jobs_again(tx, req)
@@ -323,7 +330,8 @@ return {
         },
         errors = {
             BADARG = "The action does not accept this target or state.",
-            CONFLICT = "The job is not in a suitable state, or a node still runs a version without jobs.",
+            CONFLICT = "The job is not in a suitable state, changes are missing after a put-back, or a node still "
+                .. "runs a version without jobs.",
             NOPERM = "`show` or `drop` is used without access `admin`.",
             NOTFOUND = "There is no job with this ID.",
         },

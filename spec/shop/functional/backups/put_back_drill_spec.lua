@@ -15,9 +15,9 @@ local PRICE = 2500
 
 describe("three nodes that were put back from an image while buyers paid", function()
     local c, store, control_port, under_way
-    local programs, histories = {}, {}
+    local programs, histories, at = {}, {}, 1
 
-    local function run(...) return c:must(1, ...) end
+    local function run(...) return c:must(at, ...) end
     local function each(method) for i = 1, 3 do c[method](c, i) end end
     local function shell(command) assert.equal(0, (process.run({ "sh", "-c", command }, { cwd = c.dir }))) end
 
@@ -111,7 +111,7 @@ describe("three nodes that were put back from an image while buyers paid", funct
         c = plugin_cluster.new { start = false, web = 'url = "https://tickets.example", proxies = { "127.0.0.1" }',
             profile = ('mail = { from = "t@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" }, %s, %s')
                 :format(relay_port, payments.profile(api_port), 'master_key = ("k"):rep(32), archive = ARCHIVE') }
-        local archive = ('{ dir = %q, offsite_wait = "10m" }'):format(c.dir .. "/archive")
+        local archive = ('{ dir = %q, offsite_wait = "10m", alive_for = "8s" }'):format(c.dir .. "/archive")
         files.write(c.config, (files.read(c.config):gsub("ARCHIVE", archive)))
         local relay = start { "/usr/bin/python3", "spec/support/mail_relay.py", tostring(relay_port) }
         local provider = start { "node", "spec/shop/support/payments/serve.mjs", "stripe", tostring(api_port),
@@ -177,26 +177,28 @@ describe("three nodes that were put back from an image while buyers paid", funct
     end)
 
     it("are restored as `doctor` advises, which then names each seat and invoice number that was used twice", function()
-        local advice = process.wait_for("the advice to restore", 60, function()
-            local text = restore_rows()[1].advice
-            return not text:find "^wait" and text:match "stop every node.*`usher restore (.-)`"
-        end)
+        local first, id = restore_rows()[1].advice:match "^run `usher restore %-%-put%-back` on the machine of ([^,]+)"
+        for i, node in ipairs(c.nodes) do id = node.address == first and i or id end
         note_history()
-        each "stop"
-        shell "mv default default-put-back"
-        assert.matches("usher carry%-over", restore(advice))
-        assert.matches("^run `carry%-over`", restore_rows()[1].advice)
-        process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end)
+        local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--file", c.config, "--id",
+            tostring(id - 1) }, { seconds = 120 })
+        assert.equal(0, status, out .. err)
+        each "kill"
+        c:start(id)
+        at = id
+        process.wait_for("carry-over", 60, function() return (c:json(at, "restore-status") or {}).conflicts end)
         assert_doctor_names_all()
-        run("jobs", "resume")
-        run "reopen-sales"
-        run "backup-offsite"
+        for _, words in ipairs { { "jobs", "resume" }, { "reopen-sales" }, { "reconcile", "--refund" } } do
+            assert.matches("^CONFLICT changes from the put%-back", select(2, c:call(at, table.unpack(words))))
+        end
     end)
 
     it("have every order of both histories after all servers are lost", function()
-        c:kill(1)
-        shell "rm -r default default-put-back archive"
+        c:kill(at)
+        shell "rm -r default archive"
+        at = 1
         restore("--offsite " .. store.url)
+        process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end)
         assert_doctor_names_all()
         local decisions, is_refunded = {}, {}
         for _, conflict in ipairs(process.wait_for("carry-over", 30,

@@ -64,7 +64,7 @@ local SUCCEEDING = {
 --- are still compared.
 local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor watch history exit complete scripts
     cpu-profile cluster-time set-cluster-time alarms alarms-check alarms-test store-alarms
-    promote-step drop-contacts-step
+    promote-step put-back-step drop-contacts-step
     backup-verify bug-report runs record-run run-progress timeline earlier-state
     get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     applied deploy-together rehearse-together

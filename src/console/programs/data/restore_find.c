@@ -1,5 +1,6 @@
 #include "console/programs/data/restore_find.h"
 
+#include "cluster/core/client_changes.h"
 #include "sandbox/lua_fields.h"
 
 struct transaction_search {
@@ -65,6 +66,7 @@ static void put_row(struct transaction_search *s, uint64_t index, uint64_t time_
     fields_set_span(s->L, "user", tx->user);
     fields_set_span(s->L, "command", tx->command);
     fields_set_span(s->L, "changed", changed_id(s, tx, SPAN_EMPTY));
+    fields_set_bool(s->L, "is_from_client", is_client_change(tx));
     lua_call(s->L, 1, 0);
 }
 

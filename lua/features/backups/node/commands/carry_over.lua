@@ -4,17 +4,21 @@
 local node = ...
 local reject = node.require("base.errors").reject
 
+local ChangeList = node.require "features.backups.change_list"
 local archive_parts = node.require "features.backups.node.archive_parts"
 local capabilities = node.require "engine.capabilities"
 local features = node.require "features.backups.carry_over.features"
 local plans = node.require "features.backups.node.plan"
 local conflicts = node.require "features.backups.node.conflicts"
+local mandate = node.require "features.backups.node.mandate"
 local put_back = node.require "features.backups.node.put_back"
 local restored = node.require "features.backups.restored"
+local stored = node.require "features.backups.stored"
 
 local ITEMS_PER_STEP, ERASURES_PER_CALL = 50, 500
 local STEP_BYTES = 4 * 1024 * 1024 -- A larger step is halved, because the bills of large orders would exceed a request.
 local NAMED_MAX = 500 -- How many things that were used twice `doctor` names.
+local RETRY_MS, POLL_SECONDS = 2000, 0.05
 local CHOICES = { "take", "keep", "refund" }
 
 ---@class CarryRun
@@ -272,6 +276,8 @@ local function report_others(run)
         report(run, subject, { kind = "data", keys = #data.keys, jobs = #data.jobs })
     end
     run_features(run, "after_orders")
+    local commands = run.source.missing and put_back.add_commands(ChangeList.new(), plan)
+    if commands and commands.count > 0 then report(run, "commands", { kind = "commands", text = commands:text() }) end
     if plan.archive.incomplete then
         report(run, "archive", { kind = "archive", index = plan.archive.index, message = plan.archive.incomplete })
     end
@@ -300,7 +306,7 @@ local function choices_for(plan, subject)
     for _, has_reported in ipairs(features.list "has_reported") do
         if has_reported(plan, subject) then return { keep = true } end
     end
-    return { keep = subject == "archive" or subject:find "^record:." }
+    return { keep = subject == "archive" or subject == "commands" or subject:find "^record:." }
 end
 
 --- Returns the operator's choices by subject, or nil and which of them does not fit the plan.
@@ -417,14 +423,46 @@ local function decide_aside(aside, outcome)
     end
 end
 
-local function carry_over(ctx, req)
+--- After the archive of `restore --put-back`, goes on with whatever only the store has aside. A store that fails stops
+--- nothing, because `doctor` reports what is found there later.
+---@param run CarryRun
+local function carry_rest_of_store(run)
+    if not node.offsite() then return end
+    -- Downloads are kept in the node's own archive, which begins with a full backup.
+    while node.archive().index == 0 and not node.archive().error do sleep(POLL_SECONDS) end
+    local is_read, parts = pcall(put_back.find, node, run.source.cluster, true)
+    if not (is_read and parts[1]) then return end
+    steps(nil, "source", { { cluster = run.source.cluster, archive = node.offsite().url, missing = "" } })
+    run.source = call("restore-status", { linearizable = true })
+    carry_parts(run, {}, parts)
+end
+
+--- Records that the store's copies of what the archive of `restore --put-back` has need no second decision.
+---@param rest? PutBackRest
+local function cover_asides(rest)
+    for label, index in pairs(rest and rest.asides or {}) do
+        decide_aside({ { subject = "aside:" .. label, version = tostring(index) } }, "carried")
+    end
+end
+
+local function conflicts_item(list)
+    local texts = {}
+    for i = 1, math.min(#list, NAMED_MAX // 10) do
+        texts[i] = list[i].kind == "commands" and list[i].text:match ": (.*)" or list[i].subject
+    end
+    return { count = #list, missing = table.concat(texts, ", ") }
+end
+
+local function carry_all(ctx, req)
     local source, aside = find_source(req)
+    local rest = (node.stored(stored.source.key) or {}).put_back
     local result = { carried = 0, finished_jobs = 0, erasures = 0, left_out = json.list(), conflicts = json.list() }
     if not source.cluster then
         result.message = "There is nothing to do: this cluster was not restored from an archive with later changes."
         return result
     elseif req.abandon then
         decide_aside(aside, "left")
+        cover_asides(rest)
         steps(nil, "conflicts", { { count = 0 } })
         result.message = "Nothing more was carried over, and `doctor` no longer warns."
         return result
@@ -435,12 +473,43 @@ local function carry_over(ctx, req)
         or archive_parts.find(node, req, run.mistake)
     local misfit = carry_parts(run, req, parts)
     if misfit then reject("BADARG", misfit, "give one choice for a subject that `carry-over` lists") end
-    if not result.conflicts[1] then decide_aside(aside, "carried") end
-    steps(nil, "conflicts", { { count = #result.conflicts } })
+    if not result.conflicts[1] then
+        decide_aside(aside, "carried")
+        cover_asides(rest)
+        if rest then carry_rest_of_store(run) end
+    end
+    steps(nil, "conflicts", { conflicts_item(result.conflicts) })
     result.message = result.conflicts[1] and "Follow the advice for each conflict."
         or "No conflict is left. Run `jobs resume`" .. (source.events_closed > 0 and " and `reopen-sales`." or ".")
     return result
 end
+
+local is_running_unasked, was_asked, has_failed = false, false, false
+
+local function carry_over(ctx, req)
+    was_asked = true
+    while is_running_unasked do sleep(POLL_SECONDS) end
+    return carry_all(ctx, req)
+end
+
+--- Finishes `restore --put-back` on the node that it has made, unless a person has taken that over.
+local function carry_unasked()
+    local source = node.stored(stored.source.key)
+    local is_due = source and source.put_back and not source.conflicts
+    if not is_due or source.put_back.node ~= node.status().address or not node.status().ready then return end
+    if mandate.await(node) or was_asked then return end
+    is_running_unasked = true
+    local is_done, result = pcall(carry_all, { progress = function() end }, {})
+    is_running_unasked = false
+    if is_done then
+        log.info(("carried %d orders over, with %d conflicts"):format(result.carried, #result.conflicts))
+    elseif not has_failed then
+        log.warn("cannot carry the later changes over yet: " .. (type(result) == "table" and result.message or result))
+    end
+    has_failed = not is_done
+end
+
+if node.every then node.every(RETRY_MS, carry_unasked) end -- The reference generator has no node.
 
 local function subjects(name, help)
     return { name, "string", means = "text", many = true, meta = "SUBJECT", help = help }
@@ -472,7 +541,7 @@ return command {
             help = "the archive on this node; defaults to the one that was restored" },
         { "backup", "string", means = "path", meta = "FILE",
             help = "the restored backup on this node, if it has moved" },
-        { "abandon", "bool", help = "carry nothing over, and end the warning of `doctor`" },
+        { "abandon", "bool", help = "carry nothing more over, and end the warning of `doctor`" },
     },
     errors = {
         BADARG = "A subject or `--mistake` is invalid, or the archive needs another `backup_key`.",

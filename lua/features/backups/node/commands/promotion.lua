@@ -1,6 +1,7 @@
 --- The command `promote-step`, with which `usher promote` declares a cluster live (docs/operate/copies.md).
 local node = ...
 local lookout = node.require "features.backups.node.lookout"
+local put_back = node.require "features.backups.node.put_back"
 local reject = node.require("base.errors").reject
 local rollback = node.require "features.backups.node.rollback"
 local mandate = node.require "features.backups.node.mandate"
@@ -100,7 +101,7 @@ local function prepare(ctx, req)
 end
 
 local function commit(req)
-    local state, was_copy = uploader.state(node), mandate.is_copy()
+    local state, was_copy, was_behind = uploader.state(node), mandate.is_copy(), rollback.problem(node)
     rollback.overrule(node)
     mandate.promote(node, lookout.next_declaration(state))
     rollback.withdraw(node, not req.force) -- After --force, the seats of the missing sales must not be sold first.
@@ -108,6 +109,7 @@ local function commit(req)
     if state and not was_copy then -- `carry-over` needs the other's changes aside. A copy may have no leader now.
         local rounds = state.rounds + (state.is_running and 1 or 0)
         uploader.await(node, state, SETTLE_MS, function() return state.rounds > rounds and state.is_compared end)
+        if was_behind then put_back.note_missing(node) end
     end
     return { changed = true, copy = was_copy or nil }
 end

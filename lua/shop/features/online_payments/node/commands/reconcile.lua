@@ -3,6 +3,7 @@ local node = ...
 local days = node.require "base.days"
 local lost_payments = node.require "features.online_payments.node.lost_payments"
 local money = node.require "usher.money"
+local restored = node.require "features.backups.restored"
 local rollback = node.require "features.backups.node.rollback"
 local unreconciled = node.require "features.online_payments.node.unreconciled"
 
@@ -96,12 +97,13 @@ local function reconcile(ctx, req)
     end
     local copy = req.refund and node.require("features.backups.node.mandate").await(node)
     if copy then return nil, copy.message, copy.code, copy.hint end
+    -- Another history has the orders that seem lost.
+    local put_back = req.refund and (rollback.problem(node) or restored.objection(node.stored))
+    if put_back then return nil, put_back.message, put_back.code, put_back.hint end
     if req.refund and select(3, node.jobs()) then
         return nil, "the jobs are paused, as in a restored copy whose original may still have these orders", "CONFLICT",
             "if this cluster has replaced the original, run `jobs resume` first"
     end
-    local put_back = req.refund and rollback.problem(node) -- The store has the orders that seem lost.
-    if put_back then return nil, put_back.message, put_back.code, put_back.hint end
     local to = req.to or now()
     local from = req.from or (to - unreconciled.PERIOD_MS)
     if not (req.from or req.to) then from = lost_payments.widened(from) end
@@ -146,7 +148,7 @@ return {
         },
         errors = {
             BADARG = "The period is empty, `--refund` is given with `--to`, or `--dry-run` with an option that writes.",
-            CONFLICT = "`--refund` is given while all jobs are paused, or the data was put back from an image.",
+            CONFLICT = "`--refund` is given while all jobs are paused, or changes are missing after a put-back.",
             NOTFOUND = "The named plugin is not enabled, or cannot be reconciled.",
         },
         run = reconcile,

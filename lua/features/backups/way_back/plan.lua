@@ -1,0 +1,170 @@
+--- Decides what `usher restore --put-back` does on the machine that goes first, and says so. It changes nothing.
+local choice = require "features.backups.way_back.choice"
+local host = require "base.host"
+local offsite_download = require "features.backups.offsite_download"
+local offsite_files = require "features.backups.offsite_files"
+local others = require "features.backups.way_back.others"
+local program = require "console.program"
+
+local M = {}
+
+---@class PutBackPlan
+---@field history FoundHistory The one to continue.
+---@field rest PutBackRest
+---@field missing string What the other histories have, for a person.
+---@field unread string[] The members whose archives could not be read.
+
+---@param m PutBackMachine
+---@param found FoundHistory[]
+local function account_of(m, found)
+    if m.o.offsite then return offsite_download.account(m.o.offsite) end
+    for _, history in ipairs(found) do
+        if history.account then
+            history.account.ca = (host.json.decode(m.profile.json).offsite or {}).ca
+            return history.account
+        end
+    end
+end
+
+--- Adds the store to the sources, and returns why that or the signs of life in it forbid going on, or nil.
+---@param account S3Account
+local function read_store(archive, account)
+    local objection, problem = program.try(function()
+        local store = offsite_download.open(account)
+        local live = others.live_node(store)
+        archive.sources:add_store(store, account.url)
+        return live and ("the off-site store shows that a cluster still runs at %s; if that is the real one, only stop "
+            .. "this one"):format(live)
+    end)
+    if problem and problem.code == "CANCELED" then error(problem) end
+    return objection or problem and ("the off-site store may have later sales, but cannot be read (%s); repeat the "
+        .. "command once it responds"):format(problem.message)
+end
+
+--- Returns the node that `doctor` names, if any source tells.
+---@param m PutBackMachine
+---@param found FoundHistory[]
+local function first_node(m, found)
+    for _, address in ipairs(m.profile.nodes) do
+        if m.asked[address] and m.asked[address].first then return m.asked[address].first end
+    end
+    for _, history in ipairs(found) do
+        if history.mark and history.mark.machine then return history.mark.machine end
+    end
+end
+
+--- Returns why another machine may found the new cluster, or nil.
+---@param m PutBackMachine
+---@param found FoundHistory[]
+local function objection_of_members(m, found)
+    local first = m.profile.nodes[2] and first_node(m, found)
+    if first == m.address then return nil end
+    if first then
+        return ("%s goes first; run the command on its machine, start its node, and then repeat the command here")
+            :format(first)
+    end
+    for _, address in ipairs(m.profile.nodes) do
+        if address ~= m.address and not m.asked[address] then
+            return ("%s does not run, and may have gone first; start it, and repeat the command"):format(address)
+        end
+    end
+end
+
+--- Returns whether this machine's data lacks anything that the sources have.
+---@param m PutBackMachine
+---@param found FoundHistory[]
+local function lacks_changes(m, found)
+    if not m.data then return true end
+    local has_own = false
+    for _, history in ipairs(found) do
+        if history.cluster ~= m.data.cluster then
+            if history.state.index > m.data.index then return true end -- A restored cluster has higher indices.
+        elseif has_own or history.mark or history.changed > m.data.index then
+            return true
+        end
+        has_own = has_own or history.cluster == m.data.cluster
+    end
+    return (m.asked[m.address] or {}).is_behind
+end
+
+---@param mark RollbackMark
+local function label_of(mark) return offsite_files.put_back_label(mark.since, mark.index or 0) end
+
+local function is_set_aside(archive, history)
+    local label = history.mark and label_of(history.mark)
+    for _, copy in ipairs(offsite_files.put_back_copies(archive.sources.stored, history.cluster)) do
+        if copy.aside == label then return true end
+    end
+    return false
+end
+
+--- Notes what `carry-over` must read. It finds the other histories of the continued cluster by itself, and takes those
+--- of an earlier cluster from the store if they are there.
+---@param plan PutBackPlan
+---@param found FoundHistory[]
+local function add_rest(plan, archive, found)
+    local texts = {}
+    for _, history in ipairs(found) do
+        local changes, index = {}, nil
+        if history ~= plan.history then changes, index = choice.changes_beyond(archive, history, plan.history) end
+        if index then texts[#texts + 1] = changes:text() end
+        if history.cluster == plan.history.cluster then
+            if history.mark then plan.rest.asides[label_of(history.mark)] = history.state.index end
+        elseif index and not is_set_aside(archive, history) then
+            table.insert(plan.rest.parts, { cluster = history.cluster, index = index, folders = history.folders,
+                history = history.name })
+        end
+        if index then archive.sources:fetch_bases(index) end
+    end
+    plan.missing = table.concat(texts, ", ")
+end
+
+--- Returns the plan, or nil if nothing is missing. Unless --force is given, it raises an error if anything speaks
+--- against going on.
+---@param m PutBackMachine
+---@param archive PutBackArchive
+---@return PutBackPlan?
+function M.make(m, archive)
+    local o, sources, objections, unread = m.o, archive.sources, {}, {}
+    local function object(text) objections[#objections + 1] = text or nil end
+    local elsewhere = {}
+    for address, member in pairs(m.asked) do elsewhere[address] = address ~= m.address and member.files[1] or nil end
+    sources:add_archive(m.profile.archive, elsewhere)
+    for _, address in ipairs(m.profile.nodes) do
+        if elsewhere[address] then sources:add_node(m.asked[address]) end
+        if not sources.has_folder[address] and address ~= m.address then unread[#unread + 1] = address end
+    end
+    local found = choice.survey(archive)
+    local account = account_of(m, found)
+    if account then
+        object(read_store(archive, account))
+        found = choice.survey(archive)
+    end
+    program.note(("Read: %s."):format(table.concat(sources.names, ", ")))
+    if unread[1] then program.note(("Not read: the archive of %s."):format(table.concat(unread, ", "))) end
+    if not (objections[1] or o.force or lacks_changes(m, found)) then return nil end
+    if not found[1] then
+        program.fail("NOTFOUND", "there is no archive to read", "name the off-site store with --offsite URL")
+    end
+    object(objection_of_members(m, found))
+    local fitting, history = choice.fitting(found), choice.named(o, found)
+    if not (history or fitting[1]) then
+        object "none of these sources has the history that was cut off; start the other nodes, and repeat the command"
+    end
+    local damaged = history or fitting[1]
+    object(damaged and damaged.damage and ("the history can be read only up to entry %d (%s)")
+        :format(damaged.state.index, damaged.damage))
+    for _, text in ipairs(objections) do program.note((o.force and "Overruled: " or "Refused: ") .. text) end
+    if objections[1] and not o.force then
+        program.fail("CONFLICT", "nothing was changed, for the reasons above",
+            "--force goes on despite them, which can lose sales or let two clusters sell the same seats")
+    end
+    history = history or fitting[2] and choice.ask(archive, fitting) or fitting[1] or found[1]
+    local plan = { history = history, unread = unread, rest = { node = m.address, asides = {}, parts = {} } }
+    add_rest(plan, archive, found)
+    program.note(("Continues: the history with %s."):format(choice.describe(history)))
+    program.note(("Carries over: %s."):format(plan.missing ~= "" and plan.missing or "nothing from these sources"))
+    return plan
+end
+
+return M

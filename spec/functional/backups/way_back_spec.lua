@@ -1,0 +1,254 @@
+-- Labels: slow sanitized
+--- Tests `usher restore --put-back` on machines that each have their own disk, and what waits for missing changes.
+local cluster = require "spec.support.cluster"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
+local stores = require "spec.support.store"
+
+local PROFILE = [[return { default = { nodes = { %s }, data = "%s", master_key = ("k"):rep(32),
+    archive = { dir = "%s/archive", offsite_wait = "10m", alive_for = "4s" } } }]]
+
+local c, store
+
+local function shell(command, ...) assert(os.execute(("cd '%s' && "):format(c.dir) .. command:format(...))) end
+
+local function profile(i) return ("%s/profile-%d.lua"):format(c.dir, i) end
+
+local function start(...)
+    for _, i in ipairs { ... } do
+        c.config = profile(i)
+        c:start(i)
+    end
+end
+
+local function save(...)
+    c:catch_up()
+    for _, i in ipairs { ... } do
+        process.wait_for("the backup", 60, function()
+            if store then return c:json(i, "backup-offsite") end
+            local status = c:must(i, "status")
+            return status.archive.index == status.last
+        end)
+    end
+end
+
+local function open(has_store, ...)
+    c, store = cluster.new { n = select("#", ...), start = false }, has_store and stores.start() or nil
+    for i = 1, c.n do
+        local disk = ("%s/disk-%d"):format(c.dir, i)
+        files.write(profile(i), PROFILE:format(c:addresses():gsub("[^,]+", '"%0"'), disk, disk))
+    end
+    start(...)
+    c:ready()
+    process.wait_for("the settings", 30, function() return not store or c:json(1, "settings-set", store:settings()) end)
+    for _, event in ipairs { "1", "2" } do c:must(1, "add-event", event, "A 1-9") end
+    save(...)
+end
+
+local function take_image(i, folder)
+    c:pause(i)
+    shell("mkdir -p image-%d && cp -a disk-%d/%s image-%d", i, i, folder or "*", i)
+    c:resume(i)
+end
+
+local function put_back(...)
+    for _, i in ipairs { ... } do c:kill(i) end
+    for _, i in ipairs { ... } do shell("rm -r disk-%d && cp -a image-%d disk-%d", i, i, i) end
+end
+
+local function sell(...) for _, seat in ipairs { ... } do c:must(1, "book", "1", "ann", seat) end end
+
+local function taken(i)
+    local seats = {}
+    for seat in pairs(c:must(i, "seats", "1", "--linearizable").taken) do seats[#seats + 1] = seat end
+    table.sort(seats)
+    return table.concat(seats, " ")
+end
+
+local function advice()
+    return process.wait_for("the advice", 60, function()
+        for _, row in ipairs(c:json(1, "doctor") or {}) do
+            if row.check == "restore" and row.status == "error" then return row.advice end
+        end
+        return nil, c:logs()
+    end)
+end
+
+--- It gets neither the store's address nor its key.
+local function go_back(i, ...)
+    local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--file", profile(i), ... },
+        { seconds = 120 })
+    return out .. err, status
+end
+
+local function must_go_back(i, ...)
+    local said, status = go_back(i, ...)
+    assert.equal(0, status, said)
+    c.nodes[i].process:wait(60)
+    start(i)
+    return said
+end
+
+--- Returns the number of conflicts, once the node has carried over by itself.
+local function await_carry_over(i)
+    return process.wait_for("the node carries over", 60, function()
+        return (c:json(i, "restore-status") or {}).conflicts, c:logs()
+    end)
+end
+
+local function assert_nothing_resumes(pattern)
+    for _, words in ipairs { { "reopen-sales" }, { "jobs", "resume" } } do
+        assert.matches("^CONFLICT .*" .. pattern, select(2, c:call(1, table.unpack(words))))
+    end
+end
+
+local function resume(i)
+    c:must(i, "jobs", "resume")
+    c:must(i, "reopen-sales")
+end
+
+after_each(function()
+    for i = 1, c.n do c:kill(i) end
+    c:close()
+    if store then store:close() end
+end)
+
+describe("one machine", function()
+    before_each(function() open(true, 1) end)
+
+    it("gets all that the store has from a file backup whose archive was copied after its data", function()
+        assert.matches("nothing to do", (go_back(1)))
+        take_image(1, "default")
+        sell "A1"
+        save(1)
+        take_image(1, "archive")
+        sell("A2", "A3")
+        save(1)
+        put_back(1)
+        start(1)
+        assert.matches("^run `usher restore %-%-put%-back`;", advice())
+        assert_nothing_resumes "put back"
+
+        store:switch("denied", true)
+        local refusal, status = go_back(1)
+        assert.equal(1, status)
+        assert.matches("store may have later sales", refusal)
+        assert.matches("Overruled.*Continues[^\n]* 1 live order", (go_back(1, "--force", "--dry-run")))
+        store:switch("denied", false)
+        assert.matches("Continues[^\n]* 3 live orders", (go_back(1, "--dry-run")))
+        assert.is_true(c:running(1))
+
+        c:stop(1) -- An interrupted run has got this far.
+        shell("mv disk-1/default/* disk-1/moved && mkdir -p disk-1/default/%s.restoring/part", c.nodes[1].address)
+        assert.equal(0, select(2, go_back(1)))
+        assert.matches("nothing to do", (go_back(1)))
+        start(1)
+        assert.equal(0, await_carry_over(1))
+        resume(1)
+        assert.equal("A1 A2 A3", taken(1))
+    end)
+
+    it("resumes nothing until the sales and commands since the put-back are decided", function()
+        take_image(1)
+        sell("A1", "A2")
+        save(1)
+        put_back(1)
+        store:switch("denied", true)
+        start(1)
+        c:ready()
+        sell("A2", "A3")
+        c:must(1, "cancel-event", "2", "--now")
+        store:switch("denied", false)
+        advice()
+        assert.matches("Carries over: cancel%-orders 2, book", must_go_back(1))
+        assert.equal(2, await_carry_over(1))
+        assert_nothing_resumes "called off event 2"
+        assert.equal("A1 A2 A3", taken(1))
+        local seat, commands = table.unpack(c:must(1, "carry-over").conflicts)
+        assert.same({ "seat-taken", "commands" }, { seat.kind, commands.kind })
+        c:must(1, "carry-over", "--refund", seat.subject)
+        assert_nothing_resumes "called off event 2"
+        assert.same({}, c:must(1, "carry-over", "--keep", "commands").conflicts)
+        resume(1)
+        save(1)
+        assert.same({}, c:must(1, "carry-over").conflicts)
+    end)
+
+    it("names a cancelled date that was overruled, and never takes that history again", function()
+        take_image(1)
+        c:must(1, "cancel-event", "2", "--now")
+        sell("A1", "A2", "A3")
+        save(1)
+        put_back(1)
+        start(1)
+        advice()
+        assert.equal(0, (process.run { cluster.usher, "promote", "--force", "--file", profile(1) }))
+        assert_nothing_resumes "called off event 2"
+        c:must(1, "carry-over", "--abandon")
+        resume(1)
+        sell "A9"
+        save(1)
+        put_back(1)
+        start(1)
+        advice()
+        must_go_back(1)
+        assert.equal(0, await_carry_over(1))
+        assert.equal("A9", taken(1))
+    end)
+
+    it("founds no second cluster beside one that runs", function()
+        local other = cluster.new { n = 1, start = false }
+        finally(function() other:close() end)
+        files.write(other.config, PROFILE:format(('"%s"'):format(other:addresses()), other.dir, other.dir))
+        local _, _, err = process.run({ cluster.usher, "restore", "--put-back", "--file", other.config, "--offsite",
+            store.url }, { env = stores.ENV })
+        assert.matches("still runs at " .. c.nodes[1].address, err, 1, true)
+        assert.matches("nothing was changed", err)
+    end)
+end)
+
+describe("three machines without a store", function()
+    --- Only machine 3 remembers A1 and A2, and the others have then sold A3.
+    before_each(function()
+        open(false, 1, 2, 3)
+        for i = 1, 2 do take_image(i) end
+        sell("A1", "A2")
+        save(3)
+        c:kill(3)
+        put_back(1, 2)
+        start(1, 2)
+        c:ready()
+        sell "A3"
+        save(1, 2)
+    end)
+
+    it("run the same line, and get the sales of all their archives", function()
+        start(3)
+        assert.matches("`usher restore --put-back` on the machine of " .. c.nodes[3].address, advice(), 1, true)
+        assert.matches(c.nodes[3].address .. " goes first", (go_back(1)), 1, true)
+        assert.equal(0, select(2, go_back(3)))
+        assert.matches("goes first", (go_back(2))) -- The new cluster does not run yet.
+        start(3)
+        assert.equal(0, await_carry_over(3))
+        for i = 1, 2 do assert.matches("Joins", must_go_back(i)) end
+        process.wait_for("three voters", 60, function() return (c:json(3, "health") or {}).voters == 3, c:logs() end)
+        assert.matches("nothing to do", (go_back(1)))
+        resume(1)
+        assert.equal("A1 A2 A3", taken(2))
+    end)
+
+    it("list the changes of each history, and ask, if no node has found the put-back", function()
+        c:kill(2)
+        c:kill(1)
+        shell("cp -a disk-1/archive/* disk-3/archive")
+        assert.matches("may have gone first", (go_back(3)))
+        local said, status = go_back(3, "--force")
+        assert.equal(1, status)
+        assert.matches("own changes: book [^\n]*%(2 times%)", said)
+        must_go_back(3, "--force", "--history", c.nodes[3].address)
+        assert.equal(1, await_carry_over(3))
+        assert.matches("no folder of " .. c.nodes[2].address, c:must(3, "carry-over").conflicts[1].text, 1, true)
+        assert.same({}, c:must(3, "carry-over", "--keep", "archive").conflicts)
+        assert.equal("A1 A2 A3", taken(3))
+    end)
+end)
