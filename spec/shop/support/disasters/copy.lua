@@ -42,20 +42,43 @@ M.WAYS = {
     end,
 }
 
---- Makes a copy and starts it. The result has the methods of a venue.
----@param way string
-function M.open(v, way)
+local function new_machine(v, way)
     local c = cluster.set_up(function() return cluster.new { n = 1, start = false } end)
     local copy = setmetatable({ c = c, n = 1, all = { 1 }, dir = uv.fs_realpath(c.dir), mislaid = {}, store = v.store,
         master_key = v.master_key, way = way }, getmetatable(v))
+    copy.web_port = cluster.free_port()
     copy.profile = v.profile:gsub("nodes = %b{}", ("nodes = { %q }"):format(c:addresses()))
-        :gsub("localhost:" .. v.web_port, "localhost:" .. cluster.free_port()):gsub("tickets@", "copy@")
-    copy:install(1)
-    M.WAYS[way](copy, v)
+        :gsub("localhost:" .. v.web_port, "localhost:" .. copy.web_port)
+    return copy
+end
+
+local function start(copy)
     copy:start(1)
-    assert(c:running(1), copy:log(1))
+    assert(copy.c:running(1), copy:log(1))
     copy:must "events"
     return copy
+end
+
+--- Makes a copy and starts it. The result has the methods of a venue.
+---@param way string
+function M.open(v, way)
+    local copy = new_machine(v, way)
+    copy.profile = copy.profile:gsub("tickets@", "copy@")
+    copy:install(1)
+    M.WAYS[way](copy, v)
+    return start(copy)
+end
+
+--- Freezes the venue's only node, as a snapshot with memory does, and goes on in a twin that seems to be its restart.
+function M.freeze(v)
+    local twin = new_machine(v)
+    twin:install(1)
+    v.c:pause(1)
+    venues.shell("cp", "-aT", v:path(1, "disk"), twin:path(1, "disk"))
+    os.remove(twin:path(1, ("disk/default/%s/machine"):format(v.c:addresses())))
+    edit_profile(twin, "nodes = %b{}", ("nodes = { %q }, listen = %q"):format(v.c:addresses(), twin.c:addresses()))
+    twin.guests, twin.sales, twin.invoices, twin.control_port = v.guests + 1000, v.sales, v.invoices, v.control_port
+    return start(twin)
 end
 
 --- Does what a tester does, and follows all advice, also that for a real recovery.

@@ -131,4 +131,36 @@ function M.changes_arrive(v, was_harmed)
     return problem and "law 19: " .. problem
 end
 
+--- Law 20, while a cluster knows that it is behind. `before` is a result of `outside_effects`.
+function M.behind_is_harmless(v, before)
+    local now = v:outside_effects()
+    return now ~= before and ("law 20: a cluster that is behind has gone from %s to %s"):format(before, now) or nil
+end
+
+--- Law 20, for a sale of a cluster that has had the time to read the store.
+---@param sale DisasterSale
+---@param stored DisasterSale[] Those since the image.
+function M.seat_is_new(sale, stored)
+    for _, other in ipairs(stored) do
+        if other.seat == sale.seat then
+            return ("law 20: seat %s of order %s, which the store has, was sold again"):format(sale.seat, other.order)
+        end
+    end
+end
+
+--- Law 20, once no advice is left. `events` were added on a cluster that had been put back.
+---@param events string[]
+function M.nothing_lost_silently(v, state, kept, events, told)
+    for order, where in pairs(kept) do
+        if not (state[order] or is_named(told, order)) then
+            return ("law 20: %s was %s, but is neither present nor listed"):format(order, where)
+        end
+    end
+    for _, event in ipairs(events) do
+        if not (v.c:json(v:ready_node() or 1, "event", event) or is_named(told, event)) then
+            return ("law 20: the event %s is neither present nor listed"):format(event)
+        end
+    end
+end
+
 return M

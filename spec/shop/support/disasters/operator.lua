@@ -118,11 +118,29 @@ function Operator:found_cluster(i, command)
     v:start_all()
 end
 
+--- Runs the way back on machine i, and then on each other. It starts a node only if the output says so.
+function Operator:go_back(i, command)
+    local v, order = self.v, { i }
+    for other = 1, v.n do order[#order + 1] = other ~= i and other or nil end
+    for _, machine in ipairs(order) do
+        local status, _, err = v:usher(machine, table.unpack(split(command)))
+        self.note("  machine %d: %s", machine, err)
+        if status ~= 0 then return end
+        if err:find "Now start the node" then
+            v.c.nodes[machine].process:wait(REJOIN_SECONDS)
+            v:start(machine)
+            process.poll(REJOIN_SECONDS, function() return v.c:call(machine, "events") end)
+        end
+    end
+    self.is_majority_lost, self.is_put_back = false, {}
+end
+
 --- Types a command on machine i, and then what its response advises.
 function Operator:run(i, command)
     local v, words = self.v, split(command)
     self.tries[command] = (self.tries[command] or 0) + 1
     self.note("machine %d: usher %s", i, command)
+    if words[2] == "--put-back" then return self:go_back(i, command) end
     if words[1] == "restore" or words[1] == "recover" then return self:found_cluster(i, command) end
     if words[1] == "node" then
         self.is_put_back[i] = nil
@@ -136,14 +154,19 @@ function Operator:run(i, command)
     if status ~= 0 and err:find "%-%-yes" then
         status, out, err = v:usher(i, table.unpack(split(command .. " -w json --yes")))
     end
+    local elsewhere = status ~= 0 and self:subject_of((err:match "run it with %-%-at ([^,]+)" or "") .. ":")
+    if elsewhere and elsewhere ~= i then return self:run(elsewhere, table.concat(words, " ")) end
     if status ~= 0 then return self.note("  it fails: %s", err) end
     local is_json, response = pcall(json.decode, out)
     local conflict = is_json and type(response) == "table" and (response.conflicts or {})[1]
     if not conflict then return end
     self:ask() -- `doctor` names what was used twice only until it is decided.
     self.note("  conflict: %s; %s", conflict.text, conflict.what_to_do)
+    self.told[conflict.text] = true
     for choice in conflict.what_to_do:gmatch "`(carry%-over %-%-[^`]*)`" do
-        if not self.tries[choice] then return self:run(i, choice) end
+        local is_tried = self.tries[choice .. conflict.text] -- Another history may have the same subject.
+        self.tries[choice .. conflict.text] = 1
+        if not is_tried then return self:run(i, choice) end
     end
 end
 
@@ -153,6 +176,14 @@ end
 function Operator:learn(lost, put_back)
     self.tries, self.is_majority_lost, self.is_put_back = {}, 2 * #lost > self.v.n, {}
     for _, i in ipairs(put_back) do self.is_put_back[i] = true end
+end
+
+--- Returns the name of the check with which `doctor` says that the cluster is behind or has a rival, or nil.
+function Operator:doubt()
+    self:ask()
+    for _, row in ipairs(self.rows) do
+        if row.status == "error" and (row.check == "restore" or row.check == "copy") then return row.check end
+    end
 end
 
 --- Restores a venue that has no machine left.
@@ -176,6 +207,7 @@ function Operator:act()
     end
     for _, advice in ipairs(list) do
         local subject = self:subject_of(advice.row.text)
+            or self:subject_of((advice.text:match "on the machine of ([^,; ]+)" or "") .. ":")
         for _, command in ipairs(self:commands_in(advice.text, subject)) do
             local tries = self.tries[command] or 0
             if not postponed[command] and not (best and best.tries <= tries) then

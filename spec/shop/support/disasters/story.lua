@@ -12,6 +12,8 @@ local M = {}
 
 local shell = venues.shell
 local REST_MS = 150 -- Between two rounds of an operator who has nothing new to do.
+local IDLE_SECONDS = 3 -- For how long a cluster that is behind could do harm. It polls payments each second.
+local FROZEN_MS = 10000 -- More than two lifetimes of a sign of life.
 
 -- ---- Troubles -----------------------------------------------------------------------
 
@@ -58,6 +60,10 @@ local TROUBLES = {
     ["lose-profile"] = { run = function(v, i) v:mislay(i, "config.lua") end },
     ["store-down"] = {}, -- From before the last sales until the operator arrives.
     ["old-image"] = {}, -- The image is that of the step before.
+    ["torn-image"] = {}, -- It is a file backup, whose archive was copied one sale after its data.
+    ["paying-image"] = {}, -- A buyer is on the provider's page when it is made.
+    ["new-machine"] = {}, -- The machine with this number has joined just before.
+    memory = {}, -- The only node goes back to a snapshot with memory.
 }
 -- The copy is made before the step's other troubles, and runs until the story ends.
 for way in pairs(copies.WAYS) do TROUBLES[way .. "-copy"] = { way = way } end
@@ -81,6 +87,10 @@ function M.draw(seed)
             troubles[2] = pick { false, false, "store-down", (n > 1 or not TROUBLES[name].each) and in_store } or nil
         end
         if name == "put-back" and steps[2] and math.random(3) == 1 then troubles[#troubles + 1] = "old-image" end
+        if name == "put-back" and troubles[#troubles] ~= "old-image" then
+            troubles[#troubles + 1] = pick { false, "torn-image", "paying-image", n > 1 and "new-machine 3" } or nil
+        end
+        if name == "put-back" and n == 1 and math.random(4) == 1 then troubles = { "memory" } end
         steps[#steps + 1] = table.concat(troubles, " + ")
     end
     if math.random(4) == 1 then
@@ -106,15 +116,19 @@ end
 
 -- ---- Playing ------------------------------------------------------------------------
 
+local function obey(problem) if problem then error(problem, 0) end end
+
 local Play = {}
 Play.__index = Play
 
-function Play:take_images()
+---@param folder? string The only part of each disk to copy.
+function Play:take_images(folder)
     local v = self.v
     for i = 1, v.n do v.c:pause(i) end
     for i = 1, v.n do
-        shell("rm", "-rf", ("%s/image-%d"):format(v.dir, i))
-        shell("cp", "-a", v:path(i, "disk"), ("%s/image-%d"):format(v.dir, i))
+        local image = ("%s/image-%d%s"):format(v.dir, i, folder or "")
+        shell("rm", "-rf", image)
+        shell("cp", "-a", v:path(i, "disk" .. (folder or "")), image)
     end
     for i = 1, v.n do v.c:resume(i) end
 end
@@ -134,17 +148,70 @@ function Play:on_all(command)
     return problem
 end
 
---- Sells before a disaster. Returns the sales that the store may lack, and one whose buyer is still paying.
-function Play:sell(troubles)
-    local v = self.v
-    local refunded = v:buy()
-    self.kept[refunded.order] = "in the store"
-    if not troubles["old-image"] then self:take_images() end
-    self.kept[v:buy().order] = "in the store"
+function Play:upload()
     process.wait_for("the upload", self.patience, function()
         local problem = self:on_all "backup-offsite"
         return not problem, problem
     end)
+end
+
+function Play:replace_machine(i)
+    local v, address = self.v, self.v.c.nodes[i].address
+    v:must("remove-node", address)
+    v:halt("sigterm", { i })
+    v:install(i)
+    v:start(i)
+    v:must("add-node", address)
+    v.c:ready(self.patience)
+    self:upload()
+end
+
+--- Notes a sale that a put-back will cut off.
+function Play:keep(sale)
+    self.kept[sale.order] = "in the store"
+    table.insert(self.cut_off, sale)
+end
+
+function Play:make_image(troubles)
+    local v = self.v
+    local paying = troubles["paying-image"] and process.wait_for("a checkout", self.patience,
+        function() return v:check_out() end)
+    if not troubles["old-image"] then self:take_images() end
+    if paying then
+        v:pay(paying)
+        process.wait_for("the booking", self.patience, function() return v:state()[paying.order] end)
+        self:keep(paying)
+    end
+    if not troubles["torn-image"] then return end
+    self:keep(v:buy())
+    self:upload()
+    self:take_images "/archive"
+end
+
+--- Lets a twin take a payment that is under way and sell, and then goes back to the frozen process.
+function Play:lose_memory(paying)
+    local twin = copies.freeze(self.v)
+    self.cut_off = {}
+    self:keep(twin:buy())
+    twin:pay(paying)
+    process.wait_for("the booking", self.patience, function() return twin:state()[paying.order] end)
+    self:keep(paying)
+    process.wait_for("the pause", self.patience, function() return twin:must "status".uptime_ms > FROZEN_MS end)
+    twin:must "backup-offsite"
+    copies.close(twin)
+    self.v.c:resume(1)
+end
+
+--- Sells before a disaster. Returns the sales that the store may lack, and one whose buyer is still paying.
+function Play:sell(troubles)
+    local v = self.v
+    if troubles["new-machine"] then self:replace_machine(troubles["new-machine"][1]) end
+    local refunded = v:buy()
+    self.kept[refunded.order] = "in the store"
+    self.cut_off = {}
+    self:make_image(troubles)
+    self:keep(v:buy())
+    self:upload()
     for number in pairs(v:state()) do
         self.kept[number] = self.kept[number] or number:find "^INV" and "in the store" or nil
     end
@@ -156,8 +223,7 @@ function Play:sell(troubles)
 end
 
 function Play:judge_copy()
-    local problem = self.copy and laws.copy_is_harmless(self.v, self.copy, self.v:state(), self.was_harmed)
-    if problem then error(problem, 0) end
+    obey(self.copy and laws.copy_is_harmless(self.v, self.copy, self.v:state(), self.was_harmed))
 end
 
 --- Makes a copy that has one paid order of the venue, and lacks the next.
@@ -200,6 +266,7 @@ function Play:verdict(is_last)
     local v, operator = self.v, self.operator
     local state = v:state()
     local problems = { (laws.buyers_served(v, state, operator.rows, operator.told)) }
+    problems[#problems + 1] = laws.nothing_lost_silently(v, state, self.kept, self.events, operator.told)
     problems[#problems + 1] = laws.invoices_shown(v, state)
     problems[#problems + 1] = laws.changes_arrive(v, self.was_harmed)
     if is_last or not problems[1] then problems[#problems + 1] = self:judge_store(state) end
@@ -225,6 +292,19 @@ function Play:recover()
     end
 end
 
+--- Buyers and staff come before the operator does.
+---@param must_know boolean Whether the store has shown the cluster that it was put back.
+function Play:serve(must_know)
+    local v = self.v
+    local sale = v:try_to_buy()
+    self.note("a buyer %s", sale and "gets " .. sale.seat .. " in order " .. sale.order or "gets nothing")
+    if not sale then return end
+    obey(must_know and laws.seat_is_new(sale, self.cut_off))
+    self.kept[sale.order] = "sold after the disaster"
+    local event = "added-" .. sale.order
+    self.events[#self.events + 1] = v.c:json(v:ready_node() or 1, "add-event", event, "A 1-2") and event or nil
+end
+
 function Play:step(troubles)
     local v, operator = self.v, self.operator
     for _, name in ipairs(troubles) do
@@ -235,7 +315,11 @@ function Play:step(troubles)
         local problem = laws.changes_arrive(v, self.was_harmed)
         return not problem, problem
     end)
-    local harmed = self:strike(troubles)
+    if troubles.memory then self:lose_memory(paying) end
+    local harmed = self:strike(troubles) + (troubles.memory and 1 or 0)
+    local is_store_whole = not (troubles["store-down"] or troubles["damage-object"] or troubles["lose-object"])
+    local must_know = is_store_whole and (troubles.memory ~= nil or #(troubles["put-back"] or {}) == v.n)
+    local effects = must_know and not troubles.memory and v:outside_effects() or nil
     self.was_harmed = self.was_harmed or harmed > 0
     if self.copy then -- It must stay a copy if it starts while the venue is down.
         self.copy:halt "sigterm"
@@ -251,11 +335,12 @@ function Play:step(troubles)
     operator:learn(troubles.lose or troubles["lose-data"] or {}, troubles["put-back"] or {})
     local is_all_gone = #(troubles.lose or {}) == v.n
     if not is_all_gone then v:start_all() end
+    self.events = {}
     if not operator.is_majority_lost and process.poll(self.patience, function() return v:ready_node() end) then
-        local sale = v:try_to_buy() -- Buyers come before the operator does.
-        self.note("a buyer %s", sale and "gets " .. sale.seat .. " in order " .. sale.order or "gets nothing")
-        if sale then self.kept[sale.order] = "sold after the disaster" end
+        if must_know then process.poll(self.patience, function() return operator:doubt() end) end
+        self:serve(must_know)
     end
+    if effects then process.poll(IDLE_SECONDS, function() obey(laws.behind_is_harmless(v, effects)) end) end
     v.store:switch("denied", false)
     if troubles["store-down"] and v:ready_node() then self:on_all "backup-offsite" end -- The nodes' next try.
     if is_all_gone then operator:follow_manual() end
@@ -270,8 +355,7 @@ function Play:restart()
     v:start_all()
     for i = 1, v.n do assert(v.c:running(i), "law 12: a node does not start again: " .. v:log(i)) end
     v.c:ready(self.patience)
-    local problem = laws.nothing_lost(self.kept, v:state())
-    if problem then error(problem, 0) end
+    obey(laws.nothing_lost(self.kept, v:state()))
     self:on_all "backup-offsite" -- It follows the comparison with the store.
     self:judge_copy()
 end
@@ -281,8 +365,7 @@ function Play:promote_copy()
     self.v:halt "sigterm"
     local _, out, err = self.copy:usher(1, "promote", "--at", self.copy.c:addresses())
     self.note("copy: usher promote: %s%s", out, err)
-    local problem = laws.promotion_keeps_sales(self.copy, self.kept)
-    if problem then error(problem, 0) end
+    obey(laws.promotion_keeps_sales(self.copy, self.kept))
 end
 
 --- Plays a story. After a failure, the venue's files stay.

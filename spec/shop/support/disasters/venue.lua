@@ -25,6 +25,7 @@ local PROFILE = [[return { default = { nodes = { NODES }, data = "DIR/disk", mas
 ---@field seat string
 ---@field checkout string The provider's ID.
 ---@field attempt string
+---@field is_paid? boolean
 
 local Venue = {}
 Venue.__index = Venue
@@ -147,7 +148,8 @@ end
 --- Pays at the provider, and returns to the shop if that runs.
 ---@param sale DisasterSale
 function Venue:pay(sale)
-    self:provider("finish", sale.checkout, "paid")
+    if not sale.is_paid then self:provider("finish", sale.checkout, "paid") end
+    sale.is_paid = true
     local i = self:ready_node()
     if i then request(self.web_port + i - 1, "/x/stripe/return/" .. sale.attempt, {}) end
 end
@@ -164,6 +166,14 @@ function Venue:try_to_buy()
         self.invoices[invoice.number][invoice.order] = true
     end
     return order and order.status == "booked" and sale or nil, "the order is not booked"
+end
+
+--- Returns how many refunds the provider has made, and how many mails buyers have got.
+---@return string
+function Venue:outside_effects()
+    local refunds = 0
+    for _, payment in ipairs(self:provider("get", "payments")) do refunds = refunds + #payment.refunds end
+    return ("%d refunds and %d mails"):format(refunds, select(2, self.fakes[1]:output():gsub("buyer%d+@[^\n]*\n", "")))
 end
 
 function Venue:buy() return process.wait_for("a sale", SECONDS, function() return self:try_to_buy() end) end
