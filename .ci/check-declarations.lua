@@ -126,6 +126,19 @@ local function check_profile_keys()
     need(keys, is_read, "src/script/config_fields.c: nothing reads the key `%s`; add a row, or read it in Lua")
 end
 
+local function check_rule_files()
+    local all, with_rules = {}, {}
+    for _, name in ipairs(source_tree.names "^usher/rules/") do
+        local file = name:match "[^/]*$"
+        if file ~= "common" then all[file], with_rules[file] = true, source_tree.read(name):find "@return Rule " end
+    end
+    for path, files in pairs { ["lua/usher/rules.lua"] = all, [".ci/docs/lua_api.lua"] = all,
+        [".ci/docs/policy_basics.lua"] = with_rules } do
+        need(files, matches(read(path):match '{ "limits".-}', '"(.-)"'), path .. ": list the file of rules `%s`")
+    end
+end
+
+check_rule_files()
 check_policy_hooks()
 check_script_hooks()
 check_profile_keys()

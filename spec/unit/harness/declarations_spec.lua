@@ -18,6 +18,7 @@ local function check(path, old, new)
 end
 
 local MISTAKES = {
+    { "lua/usher/rules.lua", '"window"', '"dates"', "rules.lua: list the file of rules `window`" },
     { "lua/usher/types/definitions.lua", "@field give?", "@field gift?",
         "definitions.lua: describe the hook `give`", "hook_list.lua: declare the hook `gift`" },
     { "src/policy/tx/orders/tx_give.c", "HOOK_GIVE", "0", "nothing runs the hook `give`" },
