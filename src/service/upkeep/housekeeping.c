@@ -140,7 +140,7 @@ static bool add_effect(struct service *s, const char *command, const struct effe
     store_tx_begin(store);
     if (store_do(store, f, &e) != 0) {
         store_tx_undo(store);
-        log_error("the store rejected %s: %s", command, e.message);
+        log_error("the state rejected %s: %s", command, e.message);
         s->housekeeping->failed = true;
         return false;
     }
@@ -272,7 +272,7 @@ static void drop_removals(struct service *s, struct store *store, uint64_t time_
         store_tx_begin(store);
         if (store_drop_oldest_removals(store, &e) != 0) {
             store_tx_undo(store);
-            log_error("the store rejected drop-removals: %s", e.message);
+            log_error("the state rejected drop-removals: %s", e.message);
             h->failed = true;
             return;
         }
