@@ -51,8 +51,10 @@ static void chunk_open(struct chunk *c, struct span value)
     bool is_read = len > 0 && len / 4 * 3 <= bytes.cap &&
                    base64_read(&bytes, span_make(value.data + 1 + DIGITS, len));
     c->len = is_read ? bytes.len : 0;
-    reader_init(&c->rest, c->bytes, c->len);
-    c->row = (struct store_removal){ .number = c->len > 0 ? reader_varint(&c->rest) - 1 : 0 };
+    struct reader r;
+    reader_init(&r, c->bytes, c->len);
+    c->row = (struct store_removal){ .number = c->len > 0 ? reader_varint(&r) - 1 : 0 };
+    c->rest = r;
 }
 
 static bool chunk_next(struct chunk *c)
