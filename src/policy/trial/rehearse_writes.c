@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "store/effects/effect.h"
@@ -263,6 +264,7 @@ static const char *fate_of(const struct write *was, const struct write *now)
 static enum difference describe(const struct write *was, const struct write *now, char *text)
 {
     const struct write *one = was != NULL ? was : now;
+    ASSERT(one != NULL);
     const size_t room = ERROR_MESSAGE_BYTES;
     char was_buffer[VALUE_TEXT_BYTES], now_buffer[VALUE_TEXT_BYTES];
     const char *before = value_text(was, one, was_buffer);
