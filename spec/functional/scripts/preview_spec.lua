@@ -275,7 +275,8 @@ describe("a script for 0.8", function()
     it("asks in spite of a limit before a resumed run acts on a new draw", function()
         save [[local orders = usher.orders { event = arg[1] }
             local winners = { table.remove(orders, math.random(3)), table.remove(orders, math.random(2)) }
-            for order in script.units("prize", winners) do assert(usher.goodwill { order.id, 100, reason = "won" }) end]]
+            for order in script.units("prize", winners) do assert(usher.goodwill { order.id, 100, reason = "won" }) end
+        ]]
         run(1, "--max-writes", "1")
         local before = prices()
         assert.matches("other random numbers", asked(words("--resume", id(), "--max-writes", "9")))

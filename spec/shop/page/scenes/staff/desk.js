@@ -505,7 +505,8 @@ exports.more = async (tools) => {
 exports.uncancel = async (tools) => {
     const { visit, must, show } = desk(tools);
     await show("uncancel", "Electra", 24);
-    const { order } = await must("sell", { event: "uncancel", customer: "ula", seats: ["Balcony-A1"], method: "card", name: "Ula" });
+    const { order } = await must("sell",
+        { event: "uncancel", customer: "ula", seats: ["Balcony-A1"], method: "card", name: "Ula" });
     await must("cancel", { order });
     const { order: other } = await must("hold", { event: "uncancel", customer: "vi", seats: ["Balcony-A1"] });
     const page = await visit(`/staff/orders/${order}`), dialog = page.getByRole("dialog");
