@@ -164,8 +164,9 @@ end
 function M.request(id)
     local is_found, result = pcall(by_position, id)
     if is_found then return result end
-    local is_absent = type(result) == "table" and result.code == "NOTFOUND"
-    return is_absent and by_request_id(window.download(), id) or error(result, 0)
+    local problem = result --[[@as { code: string }|string]]
+    if type(problem) ~= "table" or problem.code ~= "NOTFOUND" then error(problem, 0) end
+    return by_request_id(window.download(), id) or error(problem, 0)
 end
 
 --- Returns a debug target for the recorded request that created an order, or else for the one with this request ID.

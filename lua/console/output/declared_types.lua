@@ -99,7 +99,8 @@ function M.rows_of(response)
     end
     if lists[1] then return table.concat(lists, "|") end
     local declaration = not alternatives[2] and indexed().by_name[alternatives[1]]
-    local field = declaration and rows_field(declaration)
+    if not declaration then return nil end
+    local field = rows_field(declaration)
     if not field then return nil end
     local rows = M.fields_of(declaration.name)[field]
     if is_rows(rows) then return rows, field end

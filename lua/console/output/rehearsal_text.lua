@@ -173,7 +173,8 @@ end
 ---@return boolean? sample_fails
 function M.judge(report, kind, is_forced)
     if not report.stopped then program.note(verdict.printable(summary(report))) end
-    if gap(report, kind) then program.note(gap(report, kind)) end
+    local gap_text = gap(report, kind)
+    if gap_text then program.note(gap_text) end
     for _, warning in ipairs(verdict.warnings(report, kind)) do program.note("warning: " .. warning) end
     if not is_forced then
         local message, hint = verdict.refusal(report, kind)

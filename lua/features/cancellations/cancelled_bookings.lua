@@ -164,7 +164,7 @@ function M.take_back(tx, order)
     end
     local part = order.status == "cancelled" and (tx:order_field(order, FIELD) or {}).part
     if not part then
-        refuse { reason = "not_undoable",
+        deny { code = "CONFLICT", reason = "not_undoable",
             message = "only the cancellation of a whole booking can be taken back, and not one by the venue",
             hint = "use uncancel-event for an event that was called off, or sell the seats again as a new order" }
     end

@@ -10,9 +10,15 @@ local function without_prefix(label, name)
     return rest:match "^[-_ ]+(.+)" or rest -- Also remove the separator.
 end
 
+---@class SeatName
+---@field section? string
+---@field row string
+---@field number string
+---@field table? string
+
 --- Returns the parts of a seat's name. For the label `Stalls-A13`, they are "Stalls", "A" and "13".
 ---@param seat Seat
----@return { section?: string, row: string, number: string, table?: string }
+---@return SeatName
 return function(seat)
     return { section = seat.section ~= "main" and seat.section or nil, row = seat.row.name, table = seat.table,
         number = without_prefix(without_prefix(seat.label, seat.section), seat.row.name) }

@@ -43,10 +43,13 @@ local function is_refunded_by_provider(method, has_reference)
     return plugin ~= nil and plugin.refunds and has_reference
 end
 
---- Returns the newest `refund_owed` entry for each payment of which a part is still owed. It adds the fields `open`,
---- which is that part, and `automatic`.
+---@class OpenRefund: LedgerEntry
+---@field open integer The part of the payment that is still owed.
+---@field automatic boolean Whether a plugin pays it back.
+
+--- Returns the newest `refund_owed` entry for each payment of which a part is still owed.
 ---@param entries LedgerEntry[] All entries of one order.
----@return LedgerEntry[]
+---@return OpenRefund[]
 function M.open_refunds(entries)
     local open, newest, owed_before, rows = {}, {}, 0, json.list()
     for _, entry in ipairs(entries --[[@as table[] ]]) do

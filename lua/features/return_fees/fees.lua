@@ -233,7 +233,9 @@ end
 ---@return ReturnMove
 function M.begin_move(tx, order, native, after, origins, binding)
     local old, places, new_position = list_tickets(tx, order, native), each_ticket(after), {}
-    for position, origin in ipairs(origins) do new_position[origin] = position end
+    for position, origin in ipairs(origins) do
+        if origin then new_position[origin] = position end
+    end
     local leaving, tickets = {}, {}
     for _, ticket in ipairs(binding == "charged" and old or {}) do
         local position = new_position[ticket.position]

@@ -22,7 +22,8 @@ function M.add(warnings, policy, files)
     local wrappers, is_charging = policy.wrappers or {}, false
     if not (wrappers.cancel or {})[1] then return end
     for path, source in pairs(files) do
-        is_charging = is_charging or path:find "%.lua$" and not path:find "_spec%.lua$" and keeps_money(source)
+        local is_code = path:find "%.lua$" and not path:find "_spec%.lua$"
+        if is_code and keeps_money(source) then is_charging = true end
     end
     if not is_charging then return end
     local advice = "a fee in the wrapper of `cancel` misses the other bookings of `cancel --with-others`, the commands "

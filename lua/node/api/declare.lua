@@ -11,9 +11,13 @@
 ---@field steps? Stepping How the steps of a write are joined.
 ---@field report? string The report command whose rows have this type.
 ---@field zone? string The field that names the time zone in which a terminal shows the times of an object.
----@field fields? string[][] The fields of an object type, each as { name, type expression, description }. A name that
---- ends in "?" marks an optional field. A name that ends in "*" stands for all fields with that prefix. With
---- `is_stored`, the field holds a user's own data, which the client shows in full.
+---@field fields? ApiField[] The fields of an object type.
+
+--- A field, as { name, type expression, description }. A name that ends in "?" marks an optional field. A name that
+--- ends in "*" stands for all fields with that prefix.
+---@class ApiField
+---@field [integer] string
+---@field is_stored? boolean The field holds a user's own data, which the client shows in full.
 
 local M = {}
 

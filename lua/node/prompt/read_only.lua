@@ -47,7 +47,8 @@ local function allowed(host, words)
 end
 
 local function guard(host)
-    local stage, later = {}, nil
+    local stage = {}
+    local later ---@type table<string, function>
     function stage.send(commands)
         for i, words in ipairs(commands) do commands[i] = allowed(host, words) end
         return later.send(commands)

@@ -73,8 +73,9 @@ return function(context, commands, on_result)
         for _, outcome in ipairs(outcomes) do
             local hint = outcome.hint ~= "" and outcome.hint or nil
             if outcome.code then
-                outcome.position, outcome.hint = position, hint
-                failures[#failures + 1] = outcome
+                local failure = outcome --[[@as BatchFailure]]
+                failure.position, failure.hint = position, hint
+                failures[#failures + 1] = failure
             end
             if on_result then on_result(position, adapt(outcome.response), outcome.message, outcome.code, hint) end
             position = position + 1

@@ -92,7 +92,8 @@ end
 ---@return function call Runs a command on the copy without listing it.
 return function(context)
     local host, copy = context.host, copy_state(context)
-    local stage, later, added_jobs = {}, nil, job_counter(context, copy)
+    local stage, added_jobs = {}, job_counter(context, copy)
+    local later ---@type table<string, function>
 
     local preview = context.options.preview and require "node.scripts.preview"
     local prepare, report

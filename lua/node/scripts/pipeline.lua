@@ -30,7 +30,9 @@ local HOST_FUNCTIONS = { "ask", "http", "mail", "append", "emit", "exit" }
 ---@field send? fun(commands: ScriptCommands): CommandOutcome[]
 ---@field [string] function Those of HOST_FUNCTIONS.
 
-local stages, node, first = {}, nil, nil
+local stages = {}
+local node ---@type table<string, function> The host's own functions. The first use of a stage sets this and `first`.
+local first ---@type table<string, function> All stages as one.
 
 --- Runs a command past all stages, with the results of `host.call`. It is set once a stage is in use.
 ---@type function

@@ -326,7 +326,7 @@ local function end_correction(tx, order, use)
         claims[position] = old.amount ~= nil or one.key ~= old.key and (use.former or {})[one.key] ~= nil
         if old.amount and not one.amount then remember(use, old) end
     end
-    return claims
+    return claims, unchanged
 end
 
 --- The hook `reseat`. In a booking, a moved or added ticket gets today's discount, and one of another type that of the

@@ -107,7 +107,7 @@ end
 
 local function read_schedule(what, spec, is_last)
     check_keys(what, spec, SCHEDULE_KEYS)
-    local schedule = { texts = {}, sold_before = common.time(spec.sold_before) }
+    local schedule = { steps = {}, texts = {}, sold_before = common.time(spec.sold_before) }
     if is_last and spec.sold_before ~= nil then
         invalid("%s: the last schedule is for all later sales, so it has no sold_before; add one after it", what)
     elseif not is_last and (not schedule.sold_before or is_too_low(spec.sold_before)) then
@@ -119,7 +119,7 @@ local function read_schedule(what, spec, is_last)
             invalid("%s: %s_text must be a text of 1 to %d bytes", what, verb, TEXT_BYTES_MAX)
         end
         schedule.texts[verb] = text
-        if spec[verb] ~= nil then schedule[verb] = read_steps(what .. ": " .. verb, spec[verb]) end
+        if spec[verb] ~= nil then schedule.steps[verb] = read_steps(what .. ": " .. verb, spec[verb]) end
     end
     return schedule
 end
@@ -158,8 +158,9 @@ function M.fee_schedule(spec)
         local number = 1
         while place.sold_at >= (schedules[number].sold_before or math.huge) do number = number + 1 end
         local schedule, ended = schedules[number], nil
-        if not schedule[ask.verb] then return 0, schedule.texts[ask.verb] end
-        for _, step in ipairs(schedule[ask.verb]) do
+        local steps = schedule.steps[ask.verb]
+        if not steps then return 0, schedule.texts[ask.verb] end
+        for _, step in ipairs(steps) do
             ended = step.ends and step.ends(place.event)
             if not ended or tx.now < ended then return fee_of(step, place.price), schedule.texts[ask.verb], ended end
         end

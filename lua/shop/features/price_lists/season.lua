@@ -198,8 +198,8 @@ local function move_along_row(season, id, ticket)
             end
             return true, after.uses ~= before.uses and ("has changed the uses of codes to %s"):format(after.uses) or nil
         end
-        for _, message in ipairs(step and JUDGED_AGAIN or {}) do
-            if step.text:find(message, 1, true) then return false, "is rejected: " .. step.text end
+        for _, message in ipairs(JUDGED_AGAIN) do
+            if step and step.text:find(message, 1, true) then return false, "is rejected: " .. step.text end
         end
     end
     return false

@@ -82,6 +82,7 @@ end
 --- A device has no seating chart, and the label of a seat at a table does not say what it means.
 local function name_at_table(seat)
     if not (seat and seat.table) then return nil end
+    ---@class NameAtTable: SeatName
     local name = seat_name(seat)
     name.seat = seat.label
     return name

@@ -25,6 +25,9 @@ local json = core.json
 ---@field layouts table<string, table>
 ---@field sense table<string, number> For each shape of request, how often it has made no sense, unless it ever has.
 ---@field written table<string, true> Those of `terms.keys` that a policy writes itself.
+---@field odds table<table, number> For each argument, the percentage of requests that have it.
+---@field rulesets string[]
+---@field has_types boolean Whether a policy speaks of ticket types.
 local Draw = {}
 Draw.__index = Draw
 
@@ -93,7 +96,7 @@ function Draw.new(twin, shared)
     for _, side in ipairs(twin.sides) do add_commands(self, side, seen) end
     self.rulesets = twin:read("usher:complete-argument", "add-event", "rules", "") or {}
     table.sort(self.rulesets)
-    self.has_types = self.terms.clues.names.type[1] or self.terms.clues:mention "types"
+    self.has_types = self.terms.clues.names.type[1] ~= nil or self.terms.clues:mention "types"
     return self
 end
 
@@ -140,7 +143,7 @@ function Draw:event()
     local events, state = self.twin:events(), self.twin.state
     if not events[1] then return nil end
     for i, event in ipairs(events[#events].position and {} or events) do event.position = i end
-    while state.step and not state.step.words do state = state.before end
+    while state.step and not state.step.words do state = assert(state.before) end
     local named = state.step and self.random:chance(60) and self:event_named(state.step.words[2])
     return named or self.random:pick(events)
 end
@@ -177,13 +180,12 @@ local function object(self, pool, base)
         end
     end
     if base then fields.start, fields.zone = base.start, base.zone end
-    local function words_for(value)
+    if not (varied and math.type(fields[varied])) then return { words = { json.encode(fields) }, is_guess = true } end
+    local part = numbered(self, fields[varied], function(value)
         local copy = collections.copy(fields)
         copy[varied] = value
         return { json.encode(copy) }
-    end
-    local part = math.type(fields[varied]) and numbered(self, fields[varied], words_for)
-        or { words = { json.encode(fields) } }
+    end)
     part.is_guess = true
     return part
 end
@@ -333,7 +335,7 @@ function Draw:request(command, model)
             end
         end
         parts[i] = part or NOTHING
-        if parts[i].context then
+        if part and part.context then
             context.order, context.event = part.context.order, self:event_named((part.context.event or {}).event)
         end
         if arg.type == "seat" then context.count = #parts[i].words end

@@ -302,9 +302,11 @@ function M.of(witnesses, hunks, options, count, is_late)
     local chosen, examples = collections.join(firsts, further), {}
     for i = 1, math.min(#chosen, count) do
         local example = shortest(chosen[i], hunks, options, is_late)
-        local key = example and ("%s %s"):format(sort_of(example), changes.places(example.causes))
-        if example and not is_shown[key] then
-            example.verbs, is_shown[key], examples[#examples + 1] = chosen[i].verbs, true, example
+        if example then
+            local key = ("%s %s"):format(sort_of(example), changes.places(example.causes))
+            if not is_shown[key] then
+                example.verbs, is_shown[key], examples[#examples + 1] = chosen[i].verbs, true, example
+            end
         end
     end
     for i, example in ipairs(examples) do -- If time is short, a small house matters less than short requests.

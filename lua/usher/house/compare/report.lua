@@ -57,15 +57,17 @@ end
 local function time_text(example)
     local has_waited, event = false, nil
     for _, step in ipairs(example.moves) do
-        has_waited = has_waited or step.at
+        if step.at then has_waited = true end
         for _, one in ipairs(step.words and example.events or {}) do
             if one.event == step.words[2] and math.type(one.starts_at) then event = one end
         end
     end
     if not has_waited then return "" end
-    local left = event and event.starts_at - example.now
-    if left == 0 then return (", at the start of %s"):format(event.event) end
-    if left and left > 0 then return (", %s before the start of %s"):format(span_text(left), event.event) end
+    if event then
+        local left = event.starts_at - example.now
+        if left == 0 then return (", at the start of %s"):format(event.event) end
+        if left > 0 then return (", %s before the start of %s"):format(span_text(left), event.event) end
+    end
     return (", %s later"):format(span_text(example.now - example.search.start[3].now))
 end
 

@@ -18,6 +18,7 @@ local World = require "usher.house.explorer.world"
 ---@field is_mixed? boolean As in TwinState.
 ---@field percent? { old: integer, new: integer } As from Twin:confirm.
 ---@field causes? CodeHunk[]
+---@field verbs? table<string, true> As in Example.
 
 --- What the searches of all venues share.
 ---@class Comparison
@@ -263,7 +264,7 @@ end
 --- Removes and returns one of the gaps between two results that have been bisected least often. A weekly pattern has
 --- many alike gaps, which would otherwise crowd out a single one.
 local function take_gap(self, gaps, results)
-    local best, best_key, least = nil, nil, math.huge
+    local best, best_key, least = 1, "", math.huge
     for i, gap in ipairs(gaps) do
         local key = ("gap %s %s"):format(results[gap[1]], results[gap[2]])
         local count = (self.seen[key] or 0) + self.shared.random:int(0, 99) / 100

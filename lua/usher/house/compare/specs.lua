@@ -39,7 +39,7 @@ function M.read(files)
             if not (noted and noted[1]) then
                 unread[#unread + 1] = name
             elseif name == "explore.lua" then
-                setup = noted[#noted].options
+                setup = noted[#noted].options --[[@as ExploreOptions]]
             else
                 collections.append(houses, noted)
             end

@@ -270,7 +270,7 @@ function M.play_script(twin, script, play)
     end
     for i, noted in ipairs(script) do
         for _, inner in ipairs(noted.script and steps_in(noted.script) or { noted }) do
-            play_noted(inner, inner.name or "#" .. i)
+            play_noted(inner, inner.name or ("#" .. i))
         end
     end
 end
