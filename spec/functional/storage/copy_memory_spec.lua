@@ -15,8 +15,10 @@ describe("the memory of a copy of the state", function()
         return files.read(("/proc/%d/status"):format(c.nodes[1].process.pid)):match(name .. ":%s*(%d+)") * 1024
     end
 
+    local function reset_peak() files.write(("/proc/%d/clear_refs"):format(c.nodes[1].process.pid), "5") end
+
     local function assert_returned_after(...)
-        files.write(("/proc/%d/clear_refs"):format(c.nodes[1].process.pid), "5") -- This resets VmHWM.
+        reset_peak()
         local status, out, err = c:run(...)
         assert.equal(0, status, out .. err)
         assert.is_true(status_bytes "VmHWM" > most_bytes, "the node has made no copy")
@@ -36,6 +38,12 @@ describe("the memory of a copy of the state", function()
         most_bytes = status_bytes "VmRSS" + VALUES * VALUE_BYTES // 2
     end)
     teardown(function() c:close() end)
+
+    it("is not needed for a snapshot", function()
+        reset_peak()
+        c:must(1, "snapshot")
+        assert.is_true(status_bytes "VmHWM" < most_bytes)
+    end)
 
     it("goes back after a dry run", function()
         cluster.write(c.dir .. "/dry.lua", 'assert(usher.call("set", "tried", "1"))')

@@ -581,8 +581,12 @@ int store_snapshot_next(struct snapshot *n, size_t bytes, struct buf *out, bool 
         return no_memory(e);
     }
     n->returned += len;
-    if (n->returned == n->sealed.len) {
-        buf_clear(&n->sealed);
+    /* Slices seldom end with a block, so the buffer is seldom empty. Move the rest to its start,
+     * but only if that costs no more than passing on the earlier bytes did. */
+    size_t rest = n->sealed.len - n->returned;
+    if (rest <= n->returned) {
+        memmove(n->sealed.data, n->sealed.data + n->returned, rest);
+        n->sealed.len = rest;
         n->returned = 0;
     }
     *done = n->phase == PHASE_DONE && n->sealed.len == 0;
