@@ -26,7 +26,9 @@ local LOADS = {
     { name = "test-pay", stages = { { 2, 2.06, 1200 } } },
     { name = "card", stages = { { 2, 1.17, 1200 }, { 402, 0, 800 } } },
     { name = "commands", stages = { { 2, 1.17, 1200 }, { 402, 0, 800 } } },
-    { name = "abandoned", abandon = true, stages = { { 2, 2.06, 1200 }, { 104, 0, 1 } } },
+    -- The feed lists a deleted order for as long again as the order was kept.
+    { name = "abandoned", abandon = true,
+        stages = { { 2, 2.06, 1200 }, { 104, 0.04, 50, is_empty = true }, { 208, 0, 1, is_empty = true } } },
 }
 
 local function open_sales(c, load, row_count)
@@ -115,7 +117,7 @@ local function measure(c, load, purchases)
     buy(c, rows, load)
     report("at once", counts(c))
     for _, stage in ipairs(load.stages) do
-        local ahead, is_empty = stage[1] * DAY_SECONDS, load.abandon and stage[2] == 0
+        local ahead, is_empty = stage[1] * DAY_SECONDS, stage.is_empty
         process.wait_for("the leftovers have expired", 120 + purchases / 100, function()
             ahead = ahead + 60 -- The leader deletes some leftovers once a minute.
             c:faults(1, ("clock %d wall\n"):format(ahead))
