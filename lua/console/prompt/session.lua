@@ -440,7 +440,8 @@ function Session:expanded(line) return with_files(self, with_values(self, line))
 ---@param typed string[]
 ---@return boolean
 function Session:run_script(typed)
-    local line = require("console.scripts.kept_runs").recall(self.o, require("console.scripts.options").parse(typed))
+    local line = require("console.scripts.options").parse(typed)
+    line = require("console.scripts.kept_runs").recall(self.o, line, self.connection)
     lost_session.check_ahead(self)
     local words = line.words
     words[1] = home_folder.expand(words[1])

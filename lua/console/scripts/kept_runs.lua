@@ -1,6 +1,7 @@
 --- Keeps the command lines of this machine's unfinished runs for a week, so that `run --resume RUN` needs no more. They
 --- may be personal, so only their owner can read them. A failure to keep one is ignored, because the run can still be
 --- resumed with its whole command line.
+local advice = require "base.run_advice"
 local cluster = require "console.connection.cluster"
 local crypto = require("base.codecs").crypto
 local json = require("base.host").json
@@ -114,14 +115,25 @@ local function is_at(kept, addresses)
     return false
 end
 
+local function recorded_run(o, run, connection)
+    local own <close> = not connection and cluster.connect(o) or nil
+    return json.decode((connection or own):call { "usher:runs", tostring(run) })[1]
+end
+
+--- The cluster knows who has the record.
+local function refuse_unknown(o, run, connection)
+    local recorded, problem = program.try(recorded_run, o, run, connection)
+    local message = "this machine does not have the command line of run "
+    if recorded then program.fail("NOTFOUND", message .. advice.named(recorded), advice.finish(recorded)) end
+    if problem.code == "NOTFOUND" then error(problem, 0) end
+    program.fail("NOTFOUND", message .. run, "add the script and its arguments")
+end
+
 --- Returns the one record that is meant. If it is that of another cluster's run, this cluster notices the other script.
-local function choose(o, run)
+local function choose(o, run, connection)
     local all, here = {}, {}
     for _, path in ipairs(paths_of(run)) do all[#all + 1] = read(path) end
-    if not all[1] then
-        program.fail("NOTFOUND", ("this machine does not have the command line of run %d"):format(run),
-            ("add the script and its arguments, which `usher runs %d` shows"):format(run))
-    end
+    if not all[1] then refuse_unknown(o, run, connection) end
     if not o.addresses and (all[2] or cluster.is_named(o)) then
         program.amending(program.as_wrong_name, cluster.find, o)
     end
@@ -146,10 +158,11 @@ end
 --- user, `o` gets those of the run. Other lines stay as they are.
 ---@param o Invocation
 ---@param line RunCommandLine
+---@param connection? Connection That of a console.
 ---@return RunCommandLine
-function M.recall(o, line)
+function M.recall(o, line, connection)
     if line.words[1] then return line end
-    local kept = choose(o, line.resume)
+    local kept = choose(o, line.resume, connection)
     local is_same_cluster = not o.addresses or is_at(kept, o.addresses)
     if is_same_cluster and not o.password then o.user = o.user or kept.options.user end
     for _, key in ipairs { "file", "authority" } do o[key] = o[key] and native.absolute_path(o[key]) or o[key] end

@@ -82,6 +82,10 @@ local function open(streams, path, request)
         program.fail("NOPERM", ("%s is not one of the script's arguments, so it cannot be opened"):format(path),
             "pass it to `usher run`")
     end
+    if request.keep and not script.dry_run and not native.file_kind(path) then
+        streams.printer:error_output(("warning: %s is not here, so it gets only the remaining lines; the earlier ones "
+            .. "are in the file of that name where the run was interrupted\n"):format(path))
+    end
     local file = stream_of(streams, path, request.mode, request.draft)
     streams.last_id = streams.last_id + 1
     local kept = request.keep and not script.dry_run and lines_in(path) or nil

@@ -1,4 +1,5 @@
 --- Implements `record-run`, with which a script's node begins, resumes and ends its run.
+local advice = require "base.run_advice"
 local capabilities = require "engine.capabilities"
 local records = require "features.runs.records"
 local shapes = require "base.shapes"
@@ -147,10 +148,10 @@ function CHANGES.resume(tx, details)
         is_newest = is_newest and tx:get(stored.work.prefix .. hash) == run.id
     end
     if run.job then
-        conflict(("run %d belongs to a scheduled job"):format(run.id),
-            ("its next attempt resumes it; `usher jobs retry %s` starts that now"):format(run.job.id))
+        conflict(("run %d belongs to a scheduled job"):format(run.id), advice.finish(records.shown(run)))
     elseif not is_same then
-        conflict(("run %d had another script or other arguments"):format(run.id), ("it ran `%s`"):format(run.script))
+        conflict(("run %d had another script or other arguments: it ran `%s`"):format(run.id, run.script),
+            advice.finish(records.shown(run)))
     elseif run.outcome == "finished" then
         return run
     elseif run.replaced_by or not (is_newest or run.was_overtaken) then

@@ -3,7 +3,9 @@ local COLUMNS = { "run", "user", "script", "writes", "rejected", "outcome", "sta
 
 local function legend(runs)
     for _, run in ipairs(runs) do
-        if tostring(run.script):find "[ =]%?" then return "? is an argument that was left out for privacy" end
+        if require("base.run_advice").hides_argument(run) then
+            return "? is an argument that was left out for privacy; the run's machine has it"
+        end
     end
 end
 

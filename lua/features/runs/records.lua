@@ -250,7 +250,8 @@ end
 function M.shown(run)
     return { run = run.id, user = run.user, script = run.script, writes = run.head.writes, rejected = run.head.rejected,
         outcome = run.outcome ~= "finished" and run.replaced_by and "replaced" or run.outcome,
-        started_at = run.started_at, active_at = run.head.time, resumed_by = run.resumed_by }
+        started_at = run.started_at, active_at = run.head.time, resumed_by = run.resumed_by,
+        job = run.job and run.job.id }
 end
 
 return M

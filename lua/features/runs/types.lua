@@ -15,6 +15,7 @@ object("Run", "A run of a client script that writes, or of a scheduled job.", {
     { "started_at", "time", "When it began to write." },
     { "active_at", "time", "When it last wrote, or ended." },
     { "resumed_by?", "string", "The user who last resumed it." },
+    { "job?", "string", "The ID of the scheduled job whose attempts make it." },
     { "blocks_starts?", "boolean",
         "In `runs`, whether it is known to be interrupted, so that its script refuses to start." },
 })

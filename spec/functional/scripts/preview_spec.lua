@@ -362,7 +362,7 @@ describe("a script for 0.8", function()
 
     it("makes a failed run part of its one question, until --again sets that aside", function()
         run(1, "--max-writes=1")
-        assert.matches("3 writes.*use %-%-resume " .. id(), asked(words("other", "--max-writes=9")))
+        assert.matches("3 writes.*usher%srun%s%-%-resume%s" .. id(), asked(words("other", "--max-writes=9")))
         answer("y", 0)
         run(1, "third", "--yes")
         run(0, "third", "--yes", "--again")

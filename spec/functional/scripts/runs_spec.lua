@@ -211,6 +211,35 @@ describe("a script's run", function()
         assert.same({ 996, "replaced" }, { prices()[1], must("runs")[2].outcome })
     end)
 
+    for _, version in ipairs { "0.7", "0.8" } do
+        it("gives a colleague one true advice about a hidden argument, with version " .. version, function()
+            save(("script.limit { writes = 9 } %s -- %s"):format(CREDIT, event), version)
+            stop_at(2)
+            assert.equal(1, (as("ann", "run", path, event, "Late start")))
+            stop_at(0)
+            local function as_colleague(...)
+                local elsewhere = env()
+                elsewhere.XDG_STATE_HOME = state() .. "-bob"
+                local _, out, err = process.run({ cluster.usher, "--user", "bob", ... }, { env = elsewhere })
+                return out .. err
+            end
+            local failed = id()
+            local advice = ("`usher run --resume %s` finishes it on the machine where ann started it; elsewhere, add "
+                .. "the script and its arguments, and ask for each `?`"):format(failed)
+            local refusal = as_colleague("run", path, event, "Late start")
+            local doctor = as_colleague("-w", "json", "doctor", "--no-ping")
+            for _, text in ipairs { refusal, doctor, as_colleague("run", "--resume", failed),
+                as_colleague("run", "--resume", failed, path, event, "guess") } do
+                assert.matches(advice, text, 1, true)
+            end
+            assert.matches("%-%-again [^;]*may repeat its 3 writes", refusal)
+            assert.matches("%-%-again [^;]*may repeat its 3 writes", doctor)
+            assert.matches(("^warning: %%-%%-again [^\n]*may repeat the 3 writes of run %s by ann"):format(failed),
+                as_colleague("run", "--again", path, event, "Late start"))
+            assert.equal("", as_colleague("run", "--again", path, event, "Late start"))
+        end)
+    end
+
     it("counts the writes of a node command, and does not repeat it", function()
         save 'print(json.encode(assert(usher.cancel_event { arg[1] }))) exit(script.dry_run and 0 or 3)'
         run(3, "--review", "--yes")
@@ -337,7 +366,7 @@ describe("a script's run", function()
         assert.same({ 900, 900, 900 }, prices())
         assert.equal(("for--Ann Lee\n"):rep(3), require("spec.support.files").read(c.dir .. "/bank.csv"))
         assert.is_false(kept())
-        assert.matches("^NOTFOUND .*add the script", (select(2, resume_elsewhere "")))
+        assert.matches("^NOTFOUND .*it is already finished", (select(3, as("ann", "run", "--resume", id()))))
     end)
 
     it("is resumed by its ID in a console of its folder", function()
@@ -385,6 +414,18 @@ describe("a script's run", function()
         assert.equal(1, (as("ann", "run", "--max-writes=2", path, event, path .. ".csv")))
         assert.equal(0, (as("ann", "run", "--max-writes=3", "--resume", id(), path, event, path .. ".csv")))
         assert.equal("price\n900\n900\n900\n", require("spec.support.files").read(path .. ".csv"))
+    end)
+
+    it("warns if it is resumed where its output file is missing", function()
+        save [[local out = assert(script.open(arg[2], "w")):write "price\n"
+            for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
+                out:write(assert(usher.goodwill { order.id, 100, reason = "storm" }).price, "\n")
+            end]]
+        assert.equal(1, (as("ann", "run", "--max-writes=2", path, event, path .. ".csv")))
+        assert(os.remove(path .. ".csv"))
+        local status, _, err = as("bob", "run", "--max-writes=3", "--resume", id(), path, event, path .. ".csv")
+        assert.equal(0, status, err)
+        assert.matches("warning: [^\n]*%.csv is not here, so it gets only the remaining lines", err)
     end)
 
     it("stops other starts of its script after it has failed, whatever their arguments", function()

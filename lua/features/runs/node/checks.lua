@@ -1,5 +1,6 @@
 --- The check of `doctor` that names unfinished runs. A script may fail on purpose, so it warns only of a run that
 --- keeps its script from starting.
+local advice = require "base.run_advice"
 local health = require "base.health"
 
 local ANSWER_SECONDS = 0.6 -- A run that is going answers a roll call in this time.
@@ -32,10 +33,10 @@ local function check()
     end
     if blocking[1] then
         return health.row("runs", "warn", named(blocking) .. " not finished, which blocks later starts",
-            ("finish it with `usher run --resume %d`, or start the script once with --again"):format(blocking[1].run))
+            advice.finish_or_repeat(blocking[1]))
     end
     return open[1] and health.row("runs", "ok", named(open) .. " not finished",
-        "see `usher runs`; `usher run --resume` finishes a script, and a job resumes by itself")
+        "if it has stopped: " .. advice.finish(open[1]))
 end
 
 return { order = 85, check }

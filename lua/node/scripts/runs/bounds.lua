@@ -1,4 +1,5 @@
 --- Decides whether a client script for version 0.8 may begin to write (docs/program/scripts.md#when-run-asks).
+local advice = require "base.run_advice"
 local changed_orders = require "node.scripts.runs.changed_orders"
 local cluster_support = require "node.scripts.cluster_support"
 local time = require "usher.time"
@@ -35,24 +36,22 @@ local function survey_of(run)
     return survey
 end
 
-local function named(other)
-    return ("%d%s, `%s`,"):format(other.run, other.user ~= "" and " by " .. other.user or "", other.script)
-end
-
 local function interruption(other)
-    return ("%s was interrupted after %d write%s"):format(named(other), other.writes, other.writes == 1 and "" or "s")
+    return ("%s, was interrupted after %s"):format(advice.named(other), advice.writes(other))
 end
 
 local function notes_of(survey)
     local notes = {}
     if survey.paid then
         local at = time.date(survey.paid.active_at)
-        notes[1] = ("Run %s has already moved money, on %s at %02d:%02d UTC."):format(named(survey.paid), at.date,
-            at.hour, at.minute)
+        notes[1] = ("Run %s, has already moved money, on %s at %02d:%02d UTC."):format(advice.named(survey.paid),
+            at.date, at.hour, at.minute)
     end
-    for _, other in ipairs(survey.going) do table.insert(notes, ("Run %s is still going."):format(named(other))) end
+    for _, other in ipairs(survey.going) do
+        table.insert(notes, ("Run %s, is still going."):format(advice.named(other)))
+    end
     for _, other in ipairs(survey.interrupted) do
-        table.insert(notes, ("Run %s. To finish it instead, use --resume %d."):format(interruption(other), other.run))
+        table.insert(notes, ("Run %s. %s."):format(interruption(other), advice.finish(other)))
     end
     return json.list(notes)
 end
@@ -86,9 +85,8 @@ return function(run)
     end
     local other = not options.again and survey.interrupted[1]
     if other and not can_ask then
-        run:stop(("run %s; this start has changed nothing"):format(interruption(other)), "CONFLICT",
-            ("finish it with `usher run --resume %d`, or start in spite of it with --again; "
-            .. "if starting again never does harm, call script.repeatable() before it writes"):format(other.run))
+        run:stop(("run %s; this start has changed nothing (%s)"):format(interruption(other), advice.REPEATABLE),
+            "CONFLICT", advice.finish_or_repeat(other))
     elseif wants_preview and not (can_ask or options.yes) then
         run:stop("the script is about to write, and there is no terminal to ask at; nothing was changed", "CONFLICT",
             options.review and "add --yes" or "state a limit with --max-writes, --max-money or script.limit, "
@@ -101,5 +99,6 @@ return function(run)
     elseif has_new_draw then
         run:note("warning: " .. NEW_DRAW)
     end
+    for _, passed in ipairs(options.again and survey.interrupted or {}) do run:note(advice.repetition(passed)) end
     details.going, details.set_aside = ids_of(survey.going), options.again and ids_of(survey.interrupted) or nil
 end

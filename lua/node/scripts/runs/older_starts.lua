@@ -1,10 +1,9 @@
 --- Decides whether a script for a version before 0.8 may begin to write (docs/reference/older-forms.md). Released
 --- scripts depend on these rules, so they must not change.
+local advice = require "base.run_advice"
 local version = require "node.scripts.version"
 
 local M = {}
-
-local REPEATABLE = "if starting again never does harm, call script.repeatable() in the script"
 
 local function is_confirmed(run, question)
     local answer = run.options.can_ask and run.context.ask_client("confirm", json.encode { text = question })
@@ -12,8 +11,7 @@ local function is_confirmed(run, question)
 end
 
 local function summary(earlier)
-    return ("run %d%s has made %d write%s"):format(earlier.run, earlier.user ~= "" and " by " .. earlier.user or "",
-        earlier.writes, earlier.writes == 1 and "" or "s")
+    return ("run %s, has made %s"):format(advice.named(earlier), advice.writes(earlier))
 end
 
 --- Returns only if the work of the run `earlier` is to start from the beginning.
@@ -21,14 +19,12 @@ local function allow_repetition(run, earlier)
     local is_finished = earlier.outcome == "finished"
     local message = ("%s with this script and these arguments, and %s"):format(summary(earlier),
         is_finished and "is already finished" or "has not finished")
-    local hint = is_finished and "nothing was done"
-        or ("finish it with `usher run --resume %d`, or repeat all of it with `usher run --again ...`; %s")
-            :format(earlier.run, REPEATABLE)
     if run.context.dry_run or not (run.options.can_ask or version.has "unfinished_run_refuses" and not is_finished) then
         return run:note(("warning: %s; this run starts from the beginning"):format(message))
     end
     if is_confirmed(run, message .. ".\nStart from the beginning, and repeat its writes?") then return end
-    run:stop(message, "CONFLICT", hint)
+    if is_finished then run:stop(message, "CONFLICT", "nothing was done") end
+    run:stop(("%s (%s)"):format(message, advice.REPEATABLE), "CONFLICT", advice.finish_or_repeat(earlier))
 end
 
 --- A script for an earlier version keeps its arguments, unless the user stops it.
@@ -60,10 +56,13 @@ end
 ---@param earlier? table One with the same arguments.
 ---@param related? table A failed one with other arguments.
 function M.check_runs(run, earlier, related)
-    if earlier then allow_repetition(run, earlier) end
+    if earlier and not run.options.again then
+        allow_repetition(run, earlier)
+    elseif earlier and earlier.outcome ~= "finished" then
+        run:note(advice.repetition(earlier))
+    end
     if not related then return end
-    run:note(("warning: %s as `%s`, and has not finished; this run may repeat its writes")
-        :format(summary(related), related.script))
+    run:note(("warning: %s, and has not finished; this run may repeat its writes"):format(summary(related)))
 end
 
 return M

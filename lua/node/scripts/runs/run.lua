@@ -132,7 +132,7 @@ local function description(run)
     for i, word in ipairs(words) do
         words[i] = i <= WORDS_MAX and (is_shown(word) and word or "?") or nil
     end
-    return { words = words, work = work, again = options.again or options.preview, limits = options.limits,
+    return { words = words, work = work, again = options.preview, limits = options.limits,
         agreed = options.agreed, reviewing = options.review and run.context.dry_run }
 end
 
