@@ -5,7 +5,7 @@ local program = require "console.program"
 local M = {}
 
 ---@type Form
-local FORM = { name = "backup", summary = "Download a backup; see `help backup`",
+M.FORM = { name = "backup", summary = "Download a backup; see `help backup`",
     args = { { "file", "file", min = 1, help = "a new file" } },
     options = { { "stale", "bool", help = "do not ask the leader" }, { "keep", "string" } } }
 
@@ -20,7 +20,7 @@ function M.is_local(words) return words[1] == "backup" and #words > 1 and not pr
 ---@return string json The response.
 ---@return string note A sentence for the operator.
 function M.run(connection, words, o)
-    local line = require("console.syntax").parse(FORM, program.from(words, 2))
+    local line = require("console.syntax").parse(M.FORM, program.from(words, 2))
     local file, is_stale = line.args[1], line.stale
     if line.keep then program.usage_error(line, "--keep is only for backups on the node's disk, as from a script") end
     if file == "-" then program.usage_error(line, "backup cannot write to standard output") end

@@ -5,7 +5,9 @@ local did_you_mean = require "base.did_you_mean"
 local line_help = require "console.prompt.line_help"
 local local_lines = require "console.prompt.local_lines"
 local lua_source = require "base.lua_source"
+local option_mistakes = require "console.prompt.option_mistakes"
 local shell_habits = require "console.prompt.shell_habits"
+local words = require "console.words"
 
 local function has_open_quote(line)
     local is_for_node = line_help.command_of(line) and not local_lines.subcommand(line)
@@ -43,20 +45,39 @@ local function syntax_error(statement, code)
     return message and { code = "BADARG", message = message }
 end
 
---- Returns the first mistake, or nil.
----@param statements BlockStatement[]
----@param is_open boolean Whether any statement may add commands and keep locals, as in a scratch copy.
----@return Problem?
-return function(statements, is_open)
-    local earlier = ""
+local function has_no_break_space(line)
+    local bare = line:gsub('%b""', ""):gsub("%b''", "")
+    return bare:find "\u{A0}" or bare:find "\u{202F}"
+end
+
+--- Returns the mistake of text from a shell script or a mail. Lua would take `# tonight` for a length.
+local function pasting_mistake(statement)
+    local text = statement.text
+    if text:find "^%s*#+[%s!]" or text:find "^%s*#+$" then
+        return { code = "BADARG", message = "`#` does not start a comment in the console",
+            hint = "start a comment with --; for a length, put no space after #" }
+    end
+    if (statement.kind == "command" or statement.kind == "invalid") and has_no_break_space(text) then
+        return { code = "BADARG", message = "this has a no-break space, as a mail or a web page writes it",
+            hint = "type the spaces again; if it belongs to a value, put that in quotes" }
+    end
+end
+
+local function starts_copy(line) return (words.find(line) or {}).name == "scratch" end
+
+--- A single statement cannot run halfway, so the node reports its mistakes.
+local function first_of_several(statements, is_in_copy)
+    local earlier, is_open = "", is_in_copy
     for _, statement in ipairs(statements) do
         local line = blocks.without_redirection(statement.text) or statement.text
         local word, mistake = statement.kind == "invalid" and command_word(line), nil
         if statement.kind == "command" then
             local open_quote = has_open_quote(line)
                 and { code = "BADARG", message = "a quote or bracket is not closed" }
-            mistake = at_line(statement, open_quote or shell_habits.mistake(line))
-            is_open = is_open or may_add_commands(line)
+            mistake = open_quote or shell_habits.mistake(line)
+            if not (mistake or is_in_copy) then mistake = option_mistakes(line) end
+            mistake = at_line(statement, mistake)
+            is_open, is_in_copy = is_open or may_add_commands(line), is_in_copy or starts_copy(line)
         elseif word then
             local may_exist = is_open or earlier:find(word, 1, true) -- Lua may have deployed it.
             mistake = not may_exist and unknown_command(statement, word)
@@ -69,4 +90,16 @@ return function(statements, is_open)
         if statement.kind == "statement" then earlier = earlier .. line end
     end
     return nil
+end
+
+--- Returns the first mistake, or nil.
+---@param statements BlockStatement[]
+---@param is_in_copy boolean In a scratch copy, any statement may define commands and keep locals.
+---@return Problem?
+return function(statements, is_in_copy)
+    for _, statement in ipairs(statements) do
+        local mistake = at_line(statement, pasting_mistake(statement))
+        if mistake then return mistake end
+    end
+    return statements[2] and first_of_several(statements, is_in_copy)
 end

@@ -108,7 +108,7 @@ end
 local function run_block(session, editor, block)
     local statements = blocks.statements(block, command_test(session.connection))
     local is_private = block:find "^ "
-    local mistake = statements[2] and block_mistakes(statements, session.scratch ~= nil)
+    local mistake = block_mistakes(statements, session.scratch ~= nil)
     if mistake then
         program.report(mistake)
         program.note "nothing was run, and Up brings the block back"
