@@ -65,8 +65,9 @@ end
 --- With a write, a filter would seem to narrow what is changed.
 local function check_command(definition, words, option)
     if not only_reads(definition, words) then
+        local advice = '; a list of your own must be a transaction command with `read = "local"`'
         program.fail("BADARG", ("%s is for lists, and this `%s` may change something"):format(option, definition.name),
-            "nothing was run")
+            "nothing was run" .. (definition.since and "" or advice))
     elseif not M.is_list(definition) then
         program.fail("BADARG", ("%s is for lists, and `%s` does not show one"):format(option, definition.name))
     elseif definition.since and program.has_option(words, "--follow") then

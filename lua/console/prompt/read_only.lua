@@ -3,6 +3,7 @@
 local forms = require "console.forms"
 local program = require "console.program"
 local subcommands = require "console.subcommands"
+local way_out = require "base.read_only_advice"
 
 local M = {}
 
@@ -13,8 +14,10 @@ function M.tell_node(session)
     local wanted = session.is_read_only and number or nil
     if session.scratch or session.read_only_session == wanted then return end
     if not wanted and session.read_only_session ~= number then return end
+    local switch = wanted and "on" or "off"
+    if session.o.read_only then switch = "fixed" end -- A node of version 0.8.0 takes it for "on".
     session.is_telling = true
-    local answer, problem = program.try(session.query, session, "--usher:read-only " .. (wanted and "on" or "off"))
+    local answer, problem = program.try(session.query, session, "--usher:read-only " .. switch)
     session.is_telling = false
     if not answer then error(problem) end
     if answer ~= "read-only\n" then
@@ -29,7 +32,7 @@ end
 ---@param switch string
 function M.switch(session, switch)
     if switch == "off" and session.o.read_only then
-        program.fail("NOPERM", "this console was started with --read-only", "start another one to write")
+        program.fail("NOPERM", "this console was started with --read-only", way_out(true))
     end
     session.is_read_only = switch ~= "off"
     if session.editor then session.editor.is_read_only = session.is_read_only end
@@ -44,7 +47,7 @@ function M.check_program(session, words)
     local line, options = forms.match(form, rest, forms.CLIENT_OPTIONS)
     if form.reads or options["--dry-run"] and line.options["--dry-run"] == "" then return end
     program.fail("NOPERM", ("this session is read-only, so `%s` was not run"):format(form.name),
-        "run it in the shell, or allow writes with `read-only off`")
+        "run it in the shell, or " .. way_out(session.o.read_only))
 end
 
 return M

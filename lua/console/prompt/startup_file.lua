@@ -5,6 +5,7 @@ local json = require("base.host").json
 local native = require "console.native"
 local program = require "console.program"
 local read_only = require "console.prompt.read_only"
+local way_out = require "base.read_only_advice"
 
 local PROFILE_MS = 10000
 
@@ -39,7 +40,7 @@ local function run_file(session, name)
     local path = find(name)
     if not path or program.status_of(run_path, session, path) == program.DONE then return end
     read_only.switch(session, "on")
-    program.note "to be safe, this session is read-only; `read-only off` allows writes"
+    program.note("to be safe, this session is read-only; " .. way_out(session.o.read_only))
 end
 
 --- A profile's file may protect live data, so it runs even if the common one fails, and however the node was named.

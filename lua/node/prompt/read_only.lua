@@ -6,14 +6,16 @@ local only_reads = require "node.scripts.only_reads"
 local pipeline = require "node.scripts.pipeline"
 local reject = require("base.errors").reject
 local request_words = require "base.request_words"
+local way_out = require "base.read_only_advice"
 
 local M = {}
 
 local is_on ---@type boolean? It is nil until the stage is in use.
+local is_fixed ---@type boolean? Whether the console was started with --read-only.
 
 local function refuse(name, works_in_scratch)
     reject("NOPERM", ("this session is read-only, so `%s` was not run"):format(name),
-        (works_in_scratch and "try it after `scratch`, or " or "") .. "allow writes with `read-only off`")
+        (works_in_scratch and "try it after `scratch`, or " or "") .. way_out(is_fixed))
 end
 
 --- A mistyped verb gets the list of verbs, since allowing writes would not help.
@@ -65,10 +67,10 @@ end
 
 --- Switches the mode, and confirms that to the client, because a node before 0.8.0 takes the request for a comment.
 ---@param host table
----@param switch string "on" or "off"
+---@param switch string "on", "off", or "fixed" if the client refuses to switch it off.
 function M.set(host, switch)
     if is_on == nil then guard(host) end
-    is_on = switch ~= "off"
+    is_on, is_fixed = switch ~= "off", switch == "fixed"
     host.emit("out", "read-only\n")
 end
 

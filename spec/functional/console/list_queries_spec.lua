@@ -14,6 +14,7 @@ local POLICY = [[return policy { price = function(_, _, at) return 100 * tonumbe
         command { name = "top", read = "local", options = { { "sort", "string" }, { "limit", "int" } },
             run = function(_, req) return { { got = req.sort, n = req.limit }, { got = "other", n = 0 } } end },
         command { name = "nested", read = "local", run = function() return { rows = { { n = 2 }, { n = 1 } } } end },
+        command { name = "undeclared", run = function() return { { n = 1 } } end },
         command { name = "endless", read = "local", options = { { "after", "int" } }, run = function(_, req)
             local n = (req.after or 0) + 1
             return { { n = n }, { more = true, next = "endless --after " .. n } }
@@ -131,6 +132,11 @@ describe("a list", function()
         has(refusal "jobs drop x --filter queue=x", "nothing was run")
         refusal "log --follow --sort index"
         assert.same({}, c:must(1, "orders", "--customer", "ann"))
+    end)
+
+    it("says what a user's command must declare to take them", function()
+        has(refusal "undeclared --sort n", 'a transaction command with `read = "local"`')
+        lacks(refusal "book gala ann A1 --sort price", "transaction command")
     end)
 
     it("takes them for every built-in command that has main columns, or pages of rows", function()
