@@ -75,6 +75,10 @@ function M.confirm(connection, question)
     return answer == "y" or answer == "yes"
 end
 
+--- Raises the Problem of a declined question. CANCELED would be shown as UNKNOWN, but this outcome is certain.
+---@param hint? string
+function M.declined(hint) program.fail("DENIED", "canceled; nothing was done", hint) end
+
 -- ---- The cluster's commands ------------------------------------------------------------------
 
 --- One way of typing a command.
@@ -153,7 +157,7 @@ function M.pass(way, definition, words)
     if not question then return options end
     if way.refuses then refuse(question) end
     if facts.confirm.dry_run then on_screen(way.printer, way.try_out) end
-    if not M.confirm(way.connection, question) then program.fail("CANCELED", "canceled; nothing was done") end
+    if not M.confirm(way.connection, question) then M.declined() end
     return options
 end
 

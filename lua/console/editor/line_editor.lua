@@ -97,12 +97,21 @@ function Editor:follow(connection)
     if connection:poll() then prompt.load_commands(self) end
 end
 
+--- With `usher console > FILE`, a question must still reach the person.
+---@return SharedTerminal
+local function terminal_for_questions(terminal)
+    if native.is_terminal(io.stdout) or not native.is_terminal(io.stderr) then return terminal end
+    io.stdout:flush()
+    return { write = function(_, text) io.stderr:write(text) end, events = function() return terminal:events() end }
+end
+
 --- Reads a line with `question` as the prompt.
 ---@param question string
 ---@param typed? string If it is given, Tab completes what follows it.
 ---@return string?
 function Editor:ask(question, typed)
-    local answer, outcome = reader.read(self.terminal, { prompt = function() return question end,
+    local answer, outcome = reader.read(terminal_for_questions(self.terminal), {
+        prompt = function() return question end,
         complete = typed and function(more) return completions(self, typed .. " " .. more) end or nil })
     return outcome == "entered" and answer or nil
 end

@@ -1,4 +1,5 @@
 --- Shows a person at a terminal what `add-guests` would do to the guests of earlier lists, and asks.
+local gate = require "console.gate"
 local program = require "console.program"
 
 local ANSWERS = { keep = "keep", replace = "replace", add = "add", k = "keep", r = "replace", a = "add" }
@@ -34,7 +35,7 @@ return function(words, talk)
         local typed = talk.ask('Type "keep" to leave theirs as they are, "replace" to change those that differ, or '
             .. '"add" if these are other people: ') or ""
         local answer = typed:lower():gsub("%s", "")
-        if answer == "" then program.fail("CANCELED", "canceled; nothing was done") end
+        if answer == "" then gate.declined() end
         if ANSWERS[answer] then return { "--earlier=" .. ANSWERS[answer] } end
     end
 end

@@ -1,10 +1,9 @@
 --- Asks a person at a terminal what `import --strict` needs: what the unused columns have, and the old system's totals.
 --- The person also confirms what the file does to earlier imports.
 local english = require("base.labels").english
+local gate = require "console.gate"
 local json = require("base.host").json
 local program = require "console.program"
-
-local function canceled(hint) program.fail("CANCELED", "canceled; nothing was done", hint) end
 
 local function plain(text) return (text:gsub("%c", " ")) end
 
@@ -93,7 +92,9 @@ local function ask_options(talk, reading, question, numbers)
         if options and options[1] then return options end
         if unclear then talk.say(("'%s' is not an answer to this question."):format(plain(unclear))) end
         if numbers[1] then show_fields(talk, reading) end
-        if options then canceled(numbers[1] and "say what a column has, as with --column FIELD=" .. numbers[1]) end
+        if options then
+            gate.declined(numbers[1] and "say what a column has, as with --column FIELD=" .. numbers[1])
+        end
     end
 end
 
@@ -151,7 +152,8 @@ local function confirm_earlier(talk, reading)
     if not lines[3] then return end
     talk.say(table.concat(lines, "\n"))
     if not (talk.ask "Is that right? [y/N] " or ""):find "^%s*[yY]" then
-        canceled "give another seller's list its own name with --save NAME; --set missing=remove ends what a file lacks"
+        gate.declined("give another seller's list its own name with --save NAME; "
+            .. "--set missing=remove ends what a file lacks")
     end
 end
 
@@ -159,7 +161,7 @@ end
 local function ask_figure(talk, question, pattern)
     while true do
         local answer = (talk.ask(question .. ' (or "none"): ') or ""):gsub("%s", "")
-        if answer == "" then canceled() end
+        if answer == "" then gate.declined() end
         if answer:lower() == "none" then return nil end
         if answer:find(pattern) then return answer end
     end
@@ -190,7 +192,7 @@ return function(words, talk)
     local _, refusal = program.try(talk.call, { words[1], "--strict" })
     if refusal and refusal.code == "BADARG" then -- The node has version 0.5.0, or the command is a user's own.
         local answer = has["--write"] and talk.ask "This node cannot check unused columns or totals. Continue? [y/N] "
-        if has["--write"] and not (answer or ""):find "^[yY]" then canceled() end
+        if has["--write"] and not (answer or ""):find "^[yY]" then gate.declined() end
         return {}
     end
     local options = { not has["--strict"] and "--strict" or nil }

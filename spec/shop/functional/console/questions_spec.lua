@@ -4,6 +4,8 @@
 --- declarations. The short form tries one command in every way, and each of the others in two or three.
 local cluster = require "spec.support.cluster"
 local declared = require "base.console_declarations"
+local files = require "spec.support.files"
+local process = require "spec.support.process"
 local sorted_keys = require("base.collections").sorted_keys
 local terminal = require "spec.support.terminal"
 local uv = require "luv"
@@ -89,6 +91,15 @@ describe("a question", function()
         -- `apply` is a program of its own, which refuses because neither of its outputs is a terminal.
         { "in a console behind a pipe", function(line) prompt(line, "usher console 2>&1 | cat") end,
             skips_apply = true },
+        { "in a console whose output goes to a file", function(line)
+            os.remove(c.dir .. "/out.txt")
+            shell "usher console > out.txt"
+            process.wait_for("the prompt", 30, function()
+                local file <close> = io.open(c.dir .. "/out.txt")
+                return file and file:read "a":find "@default>"
+            end)
+            t:line(line)
+        end },
         { "from `edit`", function(line)
             cluster.write(c.dir .. "/lines.txt", line .. "\n")
             assert(uv.fs_utime(c.dir .. "/lines.txt", 1, 1))
@@ -119,7 +130,7 @@ describe("a question", function()
         assert(not screen:find "%[ended %d+%]", "nothing was asked:\n" .. screen)
         assert.matches("Cluster: default at localhost:%d+\n%u", screen)
         t:press "Enter"
-        t:wait "nothing was"
+        assert.not_matches("UNKNOWN", t:wait "nothing was")
         assert.same(before, state())
     end
 
@@ -177,14 +188,54 @@ describe("a question", function()
         end
     end)
 
-    it("is skipped with --yes, and without a person", function()
-        for _, line in ipairs { "usher set k --yes | cat", "usher set k < /dev/null", "usher set k 2>&1 | cat",
-            "usher console -c 'set k'", "echo 'set k' | usher console" } do
+    it("is skipped with --yes", function()
+        c:must(1, "set", "k", "1")
+        shell "usher set k --yes | cat"
+        t:wait "[ended 0]"
+        assert.is_nil(c:json(1, "get", "k", "--linearizable"))
+    end)
+
+    describe("in the guide's table", function()
+        local function has_key(key) return c:json(1, "get", key, "--linearizable") ~= nil end
+        --- What stands for COMMAND in each column, and how to tell that it has run.
+        local COLUMNS = {
+            { "set k", function() return not has_key "k" end },
+            { "run mark.lua", function() return has_key "mark" end },
+            { "apply site", function() return #c:must(1, "charts", "--linearizable") > 1 end },
+        }
+
+        setup(function()
+            cluster.write(c.dir .. "/mark.lua", 'usher "0.8"\nassert(usher.set("mark", 1))\n')
+            cluster.write(c.dir .. "/list", "x\n")
+        end)
+
+        local function outcome(line, has_run)
             c:must(1, "set", "k", "1")
-            shell(line)
-            t:wait "[ended 0]"
-            assert.is_nil(c:json(1, "get", "k", "--linearizable"), line)
-            t = t:close()
+            os.remove(c.dir .. "/log")
+            shell(line .. "; cat log")
+            local screen = t:wait(function(text) return text:find "%[y/N%]" or text:find "%[ended %d+%]" end)
+            if screen:find "%[y/N%]" then return "Asks" end
+            if has_run() then return "Runs" end
+            return screen:find "%-%-yes" and "Refuses" or screen
+        end
+
+        local guide = files.read("docs/program/command-line.md"):match "\n## Dangerous commands\n(.*)"
+        local rows = assert(guide:match "\n|%-%-%-[^\n]*\n(.-\n)\n"):gsub("\\|", "\1")
+        for row in rows:gmatch "[^\n]+" do
+            local examples, rest = row:match "^|[^|]*|([^|]*)|(.*)"
+            local expected = { rest:match "^ (%a+) | (%a+) | (%a+) |$" }
+            assert(examples:find "COMMAND", "a row has no example")
+            for example in examples:gsub("\1", "|"):gmatch "`(.-)`" do
+                for i, column in ipairs(COLUMNS) do
+                    local line = example:gsub("COMMAND", column[1])
+                    it("is right about " .. line, function()
+                        local is_shell = line:find "usher "
+                        if is_shell then return assert.equal(expected[i], outcome(line, column[2])) end
+                        assert.equal("Asks", expected[i])
+                        declines(prompt, line)
+                    end)
+                end
+            end
         end
     end)
 end)
