@@ -112,13 +112,14 @@ local function check(o, source, connection, plan, ran)
     end
 end
 
-local function confirm(o, connection)
+---@param output file* Where the plan was printed.
+local function confirm(o, connection, plan, output)
     if o.yes then return end
     if not gate.has_person() then
         program.fail("DENIED", "nothing was applied, because it was not confirmed", "add --yes to apply these changes")
-    elseif not gate.confirm(connection, "Apply this?") then
-        program.fail("DENIED", "nothing was applied")
     end
+    if not native.is_terminal(output) then print_plan(plan, gate.tell) end
+    if not gate.confirm(connection, "Apply this?") then program.fail("DENIED", "nothing was applied") end
 end
 
 --- Returns a plan's changes without its warnings, which can depend on the sales.
@@ -179,7 +180,7 @@ function M.run(o, word)
     local are_bookings_checked = is_tested and booking_check.before(o, plan)
     local is_unrecorded = is_new_commit or applied.changed_since or not plan.same(plan.managed, plan.was_managed)
     if has_changes and not o.dry_run then
-        confirm(o, connection)
+        confirm(o, connection, plan, printer.format == "table" and io.stdout or io.stderr)
         apply_unless_changed(connection, plan, plans.make(file, send, how), applied)
         if not are_bookings_checked then booking_check.after(plan) end
     elseif is_unrecorded and not o.dry_run then

@@ -125,7 +125,8 @@ describe("a question", function()
         local screen = ""
         t:wait(function(text)
             screen = text:gsub(WRAPPED_ROW, "%1%2")
-            return screen:find "%[y/N%]\n$" or screen:find "Cluster: .*:\n$" or screen:find "%[ended %d+%]"
+            -- Output that passes through `tee` may arrive after the question.
+            return screen:find "%[y/N%]" or screen:find "Cluster: .*:\n$" or screen:find "%[ended %d+%]"
         end)
         assert(not screen:find "%[ended %d+%]", "nothing was asked:\n" .. screen)
         assert.matches("Cluster: default at localhost:%d+\n%u", screen)
@@ -156,6 +157,12 @@ describe("a question", function()
             it("of `apply` comes " .. way[1], function() declines(way[2], "apply site") end)
         end
     end
+
+    it("of `apply` follows its plan, although that goes to a file", function()
+        declines(in_shell "usher %s > out.txt", "apply site")
+        assert.matches("%+ chart studio.*Apply this%?", t:screen())
+        assert.matches("%+ chart studio", files.read(c.dir .. "/out.txt"))
+    end)
 
     it("of `run` comes when a script is saved in `edit`", function()
         assert(uv.fs_utime(c.dir .. "/sweep.lua", 1, 1))
