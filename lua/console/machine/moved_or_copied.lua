@@ -69,7 +69,7 @@ function M.answer(o, directory, reason)
     repeat
         io.stdout:write "Type moved or copied: "
         io.stdout:flush()
-        answer = (io.stdin:read "l" or program.fail("CANCELED", "canceled; nothing was changed")):lower():match "%S+"
+        answer = (io.stdin:read "l" or program.fail("DENIED", "canceled; nothing was changed")):lower():match "%S+"
     until answer == "moved" or answer == "copied"
     return answer
 end

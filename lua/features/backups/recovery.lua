@@ -165,12 +165,12 @@ end
 
 local function confirm()
     if not native.is_terminal(io.stdin) then
-        program.fail("CANCELED", "nothing was changed: there is no terminal to ask for confirmation",
+        program.fail("DENIED", "nothing was changed: there is no terminal to ask for confirmation",
             "review the output above, then add --yes")
     end
     io.stdout:write "Type yes to continue: "
     io.stdout:flush()
-    if io.stdin:read "L" ~= "yes\n" then program.fail("CANCELED", "canceled; nothing was changed") end
+    if io.stdin:read "L" ~= "yes\n" then program.fail("DENIED", "canceled; nothing was changed") end
 end
 
 --- Recovers the first of the directories in `o.args`.

@@ -101,7 +101,7 @@ describe("recover", function()
         assert.truthy(out:find("Kept: everything up to entry %d+"), out)
         assert.truthy(out:find("Lost: entries from %d+ on, if any exist on the 2 voters"), out)
         assert.truthy(out:find("add --offsite URL", 1, true), out)
-        assert.truthy(err:find("--yes", 1, true), err)
+        assert.matches("^DENIED .*%-%-yes", err)
         assert.are.equal(before, fingerprint(directory(c, 1)))
     end)
 
