@@ -1,6 +1,7 @@
 --- The checks of `doctor` for a copy, for a restore that is not finished or is needed, and for the off-site store.
 -- luacheck: read globals usher
 local gone_store = require "features.backups.node.gone_store"
+local lacking_changes = require "features.backups.node.lacking_changes"
 local offsite_checks = require "features.backups.node.offsite_checks"
 local put_back = require "features.backups.node.put_back"
 local restored = require "features.backups.restored"
@@ -31,7 +32,8 @@ end
 
 local function check_restore(view)
     local problem = rollback.problem(view.node)
-    if problem then return row("restore", "error", problem.message, problem.advice) end
+    local function with_changes(finding) return lacking_changes.add_to(view.node, finding, view.pings) end
+    if problem then return row("restore", "error", with_changes(problem.message), problem.advice) end
     local rows = {}
     local function warn(text, advice) rows[#rows + 1] = row("restore", "warn", text, advice) end
     local status = usher.call("usher:restore-status", { ["local"] = true })
@@ -51,7 +53,7 @@ local function check_restore(view)
         local twice = used_twice(view.node)
         if twice then warn("used twice: " .. twice, "`carry-over` says what to do about each") end
     elseif put_back.has_undecided(view.node, view.pings) then
-        warn("a cluster that this one has replaced has made changes that this one lacks",
+        warn(with_changes "a cluster that this one has replaced has made changes that this one lacks",
             "if they were tests, run `carry-over --abandon`; otherwise run `carry-over` before `reopen-sales`")
     end
     if status.events_closed > 0 then

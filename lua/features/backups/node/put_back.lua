@@ -169,13 +169,13 @@ function M.add_commands(changes, plan)
     return changes
 end
 
---- Keeps a cluster that was behind and has been promoted from resuming, if the store has changes aside that it lacks.
+--- Sums up the clients' changes in some histories.
 ---@param node table
-function M.note_missing(node)
-    local is_read, aside = pcall(M.look, node)
-    if not (is_read and aside[1]) then return end -- A store that fails stops nothing.
-    local changes, cluster = ChangeList.new(), node.status().cluster
-    for _, part in ipairs(M.find(node, cluster, true)) do
+---@param parts CarryPart[]
+---@return string
+function M.describe(node, parts)
+    local changes = ChangeList.new()
+    for _, part in ipairs(parts) do
         part.open(function(from)
             local line <close> = node.later_changes(from.archive, tonumber(from.cluster, 16), from.index)
             if not line then return end -- `carry-over` says why.
@@ -184,7 +184,17 @@ function M.note_missing(node)
             for id in pairs(plan.orders) do changes:add { command = "order", changed = id } end
         end)
     end
-    local source = { cluster = cluster, archive = node.offsite().url, missing = changes:text() }
+    return changes:text()
+end
+
+--- Keeps a cluster that was behind and has been promoted from resuming, if the store has changes aside that it lacks.
+---@param node table
+function M.note_missing(node)
+    local is_read, aside = pcall(M.look, node)
+    if not (is_read and aside[1]) then return end -- A store that fails stops nothing.
+    local cluster = node.status().cluster
+    local missing = M.describe(node, M.find(node, cluster, true))
+    local source = { cluster = cluster, archive = node.offsite().url, missing = missing }
     assert(usher.call("usher:carry-step", { json.encode { action = "source", items = { source } } }))
 end
 

@@ -1,5 +1,6 @@
 --- The timers of off-site backups, and the commands `backup-offsite` and `backup-verify` (docs/operate/backup.md).
 local node = ...
+local lacking_changes = node.require "features.backups.node.lacking_changes"
 local proof = node.require "features.backups.node.proof"
 local put_back = node.require "features.backups.node.put_back"
 local rollback = node.require "features.backups.node.rollback"
@@ -15,6 +16,7 @@ every_ms(1000, function() rollback.guard_round(node, uploader.tick) end, { at_st
 every_ms(250, function() mandate.tick(node) end, { at_start = true })
 every_ms(250, function() uploader.keep_alive(node) end)
 every_ms(250, function() put_back.tick(node) end)
+every_ms(1000, function() lacking_changes.tick(node) end)
 every_ms(1000, function() rollback.tick(node) end)
 every_ms(1000, function() proof.tick(node) end)
 if node.before_halt then node.before_halt(function() uploader.finish(node) end) end
