@@ -98,7 +98,7 @@ describe("a cluster that lacks changes that the off-site store has", function()
         assert.matches("it@venue.example", relay:output())
         assert.not_matches("buyer@example.org", relay:output())
         assert.matches('"ready":true', select(2, process.run { "curl", "-s", "--noproxy", "*", m.web .. "/readyz" }))
-        await("offsite +warn .*ready for the restore", "doctor")
+        await("offsite +warn .*changes aside", "doctor")
         assert.same({}, paths())
     end)
 
