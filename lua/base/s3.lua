@@ -12,6 +12,7 @@ local M = {}
 ---@field region string
 ---@field key_id string
 ---@field secret string
+---@field ca? string The file of the authorities that the caller trusts for `url`.
 
 ---@alias S3Request { method: string, url: string, headers: table<string, string>, body?: string }
 ---@alias S3Response { status: integer, body: string, headers?: table<string, string> }

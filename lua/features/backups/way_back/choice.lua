@@ -62,7 +62,7 @@ local function load(archive, history)
     end
     local whole = problem and problem.code ~= "BADARG" and restorer:newest(tonumber(history.cluster, 16))
     if problem and not (whole and whole.is_loaded) then error(problem) end
-    history.state = state or restorer:load(M.point(history, whole.index))
+    history.state = state or restorer:load(M.point(history, assert(whole).index))
     local account = host.json.decode(restorer:offsite())
     history.damage, history.account = problem and problem.message, account.url and account
     local mark = host.json.decode(restorer:stored(restored.ROLLED_BACK) or "{}")

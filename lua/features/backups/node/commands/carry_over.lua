@@ -416,7 +416,7 @@ local function find_source(req)
     return source, aside
 end
 
----@param aside AsideChanges[]
+---@param aside { subject: string, version: string }[]
 local function decide_aside(aside, outcome)
     for _, changes in ipairs(aside) do
         steps(nil, "decide", { { subject = changes.subject, version = changes.version, outcome = outcome } })
