@@ -327,6 +327,7 @@ static void put_command(struct buf *out, uint64_t index, const struct entry_tx *
         begin_line(out, "command");
         json_field_int(out, "index", (int64_t)index);
         json_field_string(out, "command", tx->command);
+        json_field_string(out, "user", tx->user);
         put_unless_empty(out, "changed", has_event ? f.id : SPAN_EMPTY);
         end_line(out);
     }

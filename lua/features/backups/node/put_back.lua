@@ -164,7 +164,8 @@ function M.add_commands(changes, plan)
     end
     for _, at in ipairs(plan.commands) do
         local item = plan.line(at)
-        if not is_left_out[item.command:gsub("^usher:", "")] then changes:add(item) end
+        local is_plugins_value = item.user:find "^plugin:" and not item.changed
+        if not (is_plugins_value or is_left_out[item.command:gsub("^usher:", "")]) then changes:add(item) end
     end
     return changes
 end

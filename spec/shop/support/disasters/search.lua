@@ -1,6 +1,6 @@
 --- `./dev laws disasters`: plays fresh disasters, and keeps each failure for CI (docs/internals/testing.md).
 --- usage: lua search.lua [COUNT [FIRST-SEED] | STORY]
-package.path = "./?.lua;" .. package.path
+package.path = "./?.lua;lua/?.lua;lua/shop/?.lua;" .. package.path
 local files = require "spec.support.files"
 local stories = require "spec.shop.support.disasters.story"
 
