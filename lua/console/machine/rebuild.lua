@@ -118,13 +118,14 @@ function M.prepare(o, profile, id, directory)
     }
 end
 
---- Makes the next start of a node without data ask the other nodes to add it.
+--- Makes the next start of a node without data ask one node to add it. Others may still run the old cluster.
 ---@param directory string
-function M.join_at_start(directory)
+---@param address string
+function M.join_at_start(directory, address)
     local folder, name = (native.absolute_path(directory) or directory):match "^(.*)/([^/]+)$"
     native.make_folder(folder, tonumber("700", 8))
     os.remove(directory .. JOINS)
-    files.create(folder, name .. JOINS, "")
+    files.create(folder, name .. JOINS, address)
 end
 
 --- Returns the commands for `rejoin` if `join_at_start` has asked for that. It does so once.
@@ -134,10 +135,9 @@ end
 ---@param directory string
 ---@return string?
 function M.pending_join(o, profile, id, directory)
-    if not os.remove(directory .. JOINS) or has_data(directory) then return nil end
-    local address = profile.nodes[id + 1]
-    local add = command_for(o, other_nodes(profile, address, directory), { "add-node", address, "--yes" })
-    return host.json.encode { add = add }
+    local first = native.file_kind(directory .. JOINS) and native.read_text(directory .. JOINS)
+    if not (first and os.remove(directory .. JOINS)) or has_data(directory) then return nil end
+    return host.json.encode { add = command_for(o, { first }, { "add-node", profile.nodes[id + 1], "--yes" }) }
 end
 
 local function succeeds(words) return native.run_usher(words, false, true) == program.DONE end

@@ -230,8 +230,10 @@ describe("three machines without a store", function()
         assert.matches("goes first", (go_back(2))) -- The new cluster does not run yet.
         start(3)
         assert.equal(0, await_carry_over(3))
-        for i = 1, 2 do assert.matches("Joins", must_go_back(i)) end
-        process.wait_for("three voters", 60, function() return (c:json(3, "health") or {}).voters == 3, c:logs() end)
+        for i = 1, 2 do -- The first joins while the second still runs the old cluster.
+            assert.matches("Joins", must_go_back(i))
+            process.wait_for("a voter", 60, function() return (c:json(3, "health") or {}).voters == i + 1, c:logs() end)
+        end
         assert.matches("nothing to do", (go_back(1)))
         resume(1)
         assert.equal("A1 A2 A3", taken(2))

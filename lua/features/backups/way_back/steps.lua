@@ -80,7 +80,7 @@ end
 local function join(m, live)
     program.note(("Joins: the cluster that runs at %s."):format(live.address))
     if not approve(m) then return end
-    rebuild.join_at_start(m.directory)
+    rebuild.join_at_start(m.directory, live.address)
     set_data_aside(m)
     start(m)
     program.note "The node joins by itself. After the last machine, `usher doctor` says what is left to do."
