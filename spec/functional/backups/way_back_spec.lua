@@ -41,6 +41,7 @@ local function open(has_store, ...)
     start(...)
     c:ready()
     process.wait_for("the settings", 30, function() return not store or c:json(1, "settings-set", store:settings()) end)
+    save(...) -- The histories must share an entry after the first full backup, or nothing shows where they part.
     for _, event in ipairs { "1", "2" } do c:must(1, "add-event", event, "A 1-9") end
     save(...)
 end
@@ -83,7 +84,7 @@ end
 
 local function must_go_back(i, ...)
     local said, status = go_back(i, ...)
-    assert.equal(0, status, said)
+    assert(status == 0, said)
     c.nodes[i].process:wait(60)
     start(i)
     return said
@@ -226,10 +227,11 @@ describe("three machines without a store", function()
         start(3)
         assert.matches("`usher restore --put-back` on the machine of " .. c.nodes[3].address, advice(), 1, true)
         assert.matches(c.nodes[3].address .. " goes first", (go_back(1)), 1, true)
-        assert.equal(0, select(2, go_back(3)))
+        local said, status = go_back(3)
+        assert(status == 0, said)
         assert.matches("goes first", (go_back(2))) -- The new cluster does not run yet.
         start(3)
-        assert.equal(0, await_carry_over(3))
+        assert(await_carry_over(3) == 0, c:call(3, "carry-over"))
         for i = 1, 2 do -- The first joins while the second still runs the old cluster.
             assert.matches("Joins", must_go_back(i))
             process.wait_for("a voter", 60, function() return (c:json(3, "health") or {}).voters == i + 1, c:logs() end)
