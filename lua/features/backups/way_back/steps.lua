@@ -155,6 +155,10 @@ return function(o)
     end
     for _, live in pairs(m.asked) do
         if live.serves and live.cluster == m.data.cluster and not o.force then
+            if (m.asked[m.address] or {}).is_behind then
+                program.fail("CONFLICT", live.address .. " still sells, so nothing was changed",
+                    "repeat the command once `usher doctor` reports the error `restore` there too")
+            end
             return program.note(("There is nothing to do: the cluster runs at %s, and has not found that it lacks "
                 .. "anything. `usher doctor` says whether it has read the off-site store."):format(live.address))
         end
