@@ -128,7 +128,7 @@ describe("a box office", function()
     end)
 
     it("is not misled by a day without events or takings", function()
-        assert.matches("^%(none%)", screen_of "agenda --day 2079-01-01")
+        assert.matches("^%(none%)", screen_of "agenda --day 2080-01-01")
         assert.not_matches("begins today", screen_of "takings --day yesterday")
     end)
 
