@@ -146,7 +146,7 @@ describe("the evidence of a rehearsal", function()
 
     it("does not blame a plugin for the leak of an earlier policy", function()
         c:must(1, "deploy-policy", [[local kept = {}
-            return policy { price = function() for i = 1, 30 do kept[#kept + 1] = ("x"):rep(1000000 + i) end
+            return policy { price = function() for _ = 1, 30 do kept[#kept + 1] = ("x"):rep(1000):rep(1000) end
                 return 1 end }]])
         for _ = 1, 12 do
             local response = c:json(1, "hold", "e", "kim", "A29")
@@ -154,6 +154,7 @@ describe("the evidence of a rehearsal", function()
         end
         c:must(1, "deploy-policy", policy {})
         local plugin = json.encode { ["plugin.lua"] = 'return plugin { name = "quiet", hooks = { take = print } }' }
-        assert.equal(0, c:must(1, "plugin", "rehearse", plugin, "--quick").new_failures)
+        local report = c:must(1, "plugin", "rehearse", plugin, "--quick")
+        assert.equal(0, report.new_failures, json.encode(report.first_failure))
     end)
 end)
