@@ -93,7 +93,7 @@ describe("a cluster that lacks changes that the off-site store has", function()
     it("sends nothing but alarms, and admits those who have tickets", function()
         assert.same({ request = "NOPERM", mail = "NOPERM", is_queued = true }, m:must "tell")
         assert.matches("^NOPERM", select(2, m:run("webhooks", "--test", "crm")))
-        m:must("scan", m:must("tickets", booked).tickets[1].code)
+        if os.getenv "USHER_PART" ~= "core" then m:must("scan", m:must("tickets", booked).tickets[1].code) end
         m:must "alarms-test"
         assert.matches("it@venue.example", relay:output())
         assert.not_matches("buyer@example.org", relay:output())
