@@ -84,9 +84,13 @@ describe("the node with the lost sales", function()
             end)
             await_archives(1, 2)
 
-            local status, _, err = process.run { cluster.usher, "restore", "--put-back", "--file", c.config,
-                "--id", "2" }
+            local status, _, err
+            process.wait_for("every node has stopped selling", 30, function()
+                status, _, err = process.run { cluster.usher, "restore", "--put-back", "--file", c.config, "--id", "2" }
+                return not err:find "still sells", err
+            end)
             assert.equal(0, status, err)
+            assert.matches("Continues: ", err)
             kill_all()
             start(3)
             assert.same({}, c:must(3, "carry-over").conflicts)

@@ -153,9 +153,15 @@ return function(o)
             if is_successor then return join(m, live) end
         end
     end
+    local is_any_behind, first = false, nil
+    for _, member in pairs(m.asked) do
+        is_any_behind, first = is_any_behind or member.is_behind, first or member.first
+    end
     for _, live in pairs(m.asked) do
-        if live.serves and live.cluster == m.data.cluster and not o.force then
-            if (m.asked[m.address] or {}).is_behind then
+        -- The node that has the missing changes may never receive the entry that stops the others.
+        local is_named = live.address == m.address and first == m.address
+        if live.serves and live.cluster == m.data.cluster and not (o.force or is_named) then
+            if is_any_behind then
                 program.fail("CONFLICT", live.address .. " still sells, so nothing was changed",
                     "repeat the command once `usher doctor` reports the error `restore` there too")
             end
