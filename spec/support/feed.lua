@@ -18,7 +18,8 @@ end
 function Witness.new()
     local receiver = shop.start()
     return setmetatable({ copy = Copy.new(), receiver = receiver, unnamed = {},
-        profile = shop.profile(receiver.port, assert(all_events())), named_at = {}, seen = 0, gaps = 0, missed_at = 0 }, Witness)
+        profile = shop.profile(receiver.port, assert(all_events())), named_at = {},
+        seen = 0, gaps = 0, missed_at = 0 }, Witness)
 end
 
 function Witness:close() self.receiver.close() end

@@ -94,16 +94,13 @@ static int has_drawn(lua_State *L)
  * mode. */
 static int insert_preparation(lua_State *L)
 {
-    static const luaL_Reg functions[] = { { "copy_state", dry_run_copy_state },
-                                          { "copy_call", dry_run_call },
-                                          { "send_batch", batch_send },
-                                          { "copy_describe", dry_run_describe },
-                                          { "ask_client", scripts_ask_client },
-                                          { "copy_batch", dry_run_batch },
-                                          { "check_access", check_access },
-                                          { "seed_random", seed_random },
-                                          { "has_drawn", has_drawn },
-                                          { NULL, NULL } };
+    static const luaL_Reg functions[] = {
+        { "copy_state", dry_run_copy_state }, { "copy_call", dry_run_call },
+        { "send_batch", batch_send },         { "copy_describe", dry_run_describe },
+        { "ask_client", scripts_ask_client }, { "copy_batch", dry_run_batch },
+        { "check_access", check_access },     { "seed_random", seed_random },
+        { "has_drawn", has_drawn },           { NULL, NULL }
+    };
     const struct preparation *p = lua_touserdata(L, 1);
     lua_State *co = p->t->co;
     /* Load the Lua module node.client_script, which returns a function. Then build the context
