@@ -122,9 +122,22 @@ describe("the rehearsal before a deployment", function()
             if cluster.is_sanitized and message:find "ms of CPU time" then return end
             assert.equal("TOOBIG", code, message)
         end
-        local refusal = expect(1, "nothing was deployed, because %d requests? would fail with %u", deploy(WRITER))
+        -- Slow page faults can do that to a single attempt too.
+        local function unhurried(attempt)
+            return process.wait_for("an attempt within its CPU time", 30, function()
+                local result, text = attempt()
+                return (cluster.is_sanitized or not text:find "ms of CPU time") and result, text
+            end)
+        end
+        local refusal = unhurried(function()
+            local text = expect(1, "nothing was deployed, because %d requests? would fail with %u", deploy(WRITER))
+            return text, text
+        end)
         assert_too_big(refusal:match "would fail with (%u+)", refusal)
-        local report = c:must(1, "policy", "rehearse", WRITER, "--quick")
+        local report = unhurried(function()
+            local response = c:must(1, "policy", "rehearse", WRITER, "--quick")
+            return response, response.sample.message
+        end)
         assert_too_big(report.sample.code, report.sample.message)
         assert.is_true(report.sample.failed)
         assert.equal(report.new_failures, report.policy_failed)
