@@ -1,5 +1,5 @@
-/* Keeps Lua's table of short strings from stalling the event loop. lua_string_table.cmake edits a
- * copy of lstring.c to call these functions.
+/* Speeds up Lua's table of short strings, and keeps it from stalling the event loop.
+ * lua_string_table.cmake edits a copy of lstring.c to call these functions.
  *
  * Lua moves every string when it resizes the table, which takes a fifth of a second for a million.
  * Here a large table only marks its new buckets as UNSPLIT. Such a bucket takes its strings from
@@ -7,6 +7,15 @@
  *
  * Invariant: a string is in the first bucket that is not UNSPLIT among that of its hash and the
  * ancestors of that bucket. */
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+/* Lua's own hash takes a step for each byte, which comes to 3% of a purchase's instructions. */
+static inline unsigned hash_of_string(const char *bytes, size_t len, unsigned seed)
+{
+    return (unsigned)XXH3_64bits_withSeed(bytes, len, seed);
+}
 
 /* Moving this many strings at once takes a few milliseconds. */
 #define FEW_STRINGS (1 << 15)

@@ -59,7 +59,9 @@ bool lua_json_stands_for_mark(lua_State *L, int index)
 {
     int top = lua_gettop(L);
     index = lua_absindex(L, index);
-    bool same = lua_rawgetp(L, LUA_REGISTRYINDEX, &list_key) == LUA_TTABLE &&
+    /* The stand-in is read-only, so the cheap first test rules out most other tables. */
+    bool same = lua_getmetatable(L, index) &&
+                lua_rawgetp(L, LUA_REGISTRYINDEX, &list_key) == LUA_TTABLE &&
                 lua_getfield(L, -1, "__metatable") == LUA_TTABLE && lua_rawequal(L, -1, index);
     lua_settop(L, top);
     return same;

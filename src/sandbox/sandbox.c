@@ -93,6 +93,16 @@ static int base_rawset(lua_State *L)
     return 1;
 }
 
+/* Implements type. The upvalues are the names of the types, which Lua's own function would look up
+ * at each of a purchase's hundreds of calls. */
+static int base_type(lua_State *L)
+{
+    int type = lua_type(L, 1);
+    luaL_argcheck(L, type != LUA_TNONE, 1, "value expected");
+    lua_pushvalue(L, lua_upvalueindex(1 + type));
+    return 1;
+}
+
 /* Implements setmetatable, but rejects __gc metamethods. It accepts whatever getmetatable returns,
  * because the usual deep copy passes that on. */
 static int base_setmetatable(lua_State *L)
@@ -209,8 +219,7 @@ static void open_base(lua_State *L)
 {
     static const char *const allowed[] = { "assert", "error",    "getmetatable", "ipairs",
                                            "pcall",  "rawequal", "rawget",       "rawlen",
-                                           "select", "tonumber", "type",         "_VERSION",
-                                           NULL };
+                                           "select", "tonumber", "_VERSION",     NULL };
     static const luaL_Reg own[] = {
         { "next", sandbox_next },      { "pairs", sandbox_pairs },
         { "rawset", base_rawset },     { "setmetatable", base_setmetatable },
@@ -220,6 +229,11 @@ static void open_base(lua_State *L)
     luaL_requiref(L, LUA_GNAME, luaopen_base, 0);
     copy_allowed(L, allowed);
     luaL_setfuncs(L, own, 0);
+    for (int type = 0; type < LUA_NUMTYPES; type++) {
+        lua_pushstring(L, lua_typename(L, type));
+    }
+    lua_pushcclosure(L, base_type, LUA_NUMTYPES);
+    lua_setfield(L, -2, "type");
 }
 
 /* Adds a read-only `math` library with the sandbox's own `random` to the table on top of the
