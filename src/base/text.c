@@ -214,7 +214,7 @@ bool text_ieq(struct span a, struct span b)
         return false;
     }
     for (size_t i = 0; i < a.len; i++) {
-        if (to_lower(a.data[i]) != to_lower(b.data[i])) {
+        if (a.data[i] != b.data[i] && to_lower(a.data[i]) != to_lower(b.data[i])) {
             return false;
         }
     }

@@ -181,9 +181,8 @@ static struct span head_span(const struct http_request *q, uint16_t at, uint16_t
     return span_make((const char *)q->head.data + at, len);
 }
 
-struct span http_request_field(const struct http_request *q, const char *name, size_t i)
+struct span http_request_find_field(const struct http_request *q, struct span wanted, size_t i)
 {
-    struct span wanted = span_of(name);
     for (uint16_t k = 0; k < q->fields_count; k++) {
         const struct http_field *f = &q->fields[k];
         if (f->name_len == wanted.len && text_ieq(head_span(q, f->name, f->name_len), wanted) &&
@@ -481,7 +480,10 @@ static bool on_transition(struct http_reader *r, uint8_t next, uint16_t at)
     case S_LINE_LF: r->version_len = (uint16_t)(at - r->version); break;
     case S_NAME: return field_begin(r, at);
     /* The parser enters this state at the colon after a header name. */
-    case S_BLANK: f->name_len = (uint16_t)(at - f->name); break;
+    case S_BLANK:
+        f->name_len = (uint16_t)(at - f->name);
+        q->name_lengths |= http_name_length_bit(f->name_len);
+        break;
     case S_VALUE: f->value = at; break;
     case S_FIELD_LF: /* The byte is the CR that ends a header line. */
         if (r->state == S_VALUE) {

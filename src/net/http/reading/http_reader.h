@@ -27,6 +27,7 @@ struct http_request {
     struct span query; /* The text after the "?". May be empty. */
     struct span host;  /* For example "localhost:8000". Empty if an HTTP/1.0 request has no Host. */
     struct http_field fields[HTTP_FIELDS_MAX];
+    uint64_t name_lengths; /* The union of http_name_length_bit() of all headers. */
     uint16_t fields_count;
     bool version_1_0;
     bool https; /* True if the target is an absolute https URL. */
@@ -68,9 +69,21 @@ enum http_step http_reader_feed(struct http_reader *r, const void *bytes, size_t
 /* Returns true if no byte of the next request has arrived yet. */
 bool http_reader_idle(const struct http_reader *r);
 
+static inline uint64_t http_name_length_bit(size_t len) { return UINT64_C(1) << (len % 64); }
+/* The slow path of http_request_field(). */
+struct span http_request_find_field(const struct http_request *q, struct span wanted, size_t i);
 /* Returns the value of the i-th header with this name, ignoring case. The span's data is NULL if
- * there is no such header. `i` counts from 0. */
-struct span http_request_field(const struct http_request *q, const char *name, size_t i);
+ * there is no such header. `i` counts from 0. It is inline, because each request is asked for a
+ * dozen headers, and the length of the name rules out most of them. */
+static inline struct span http_request_field(const struct http_request *q, const char *name,
+                                             size_t i)
+{
+    const struct span wanted = { name, strlen(name) };
+    if ((q->name_lengths & http_name_length_bit(wanted.len)) == 0) {
+        return (struct span){ NULL, 0 };
+    }
+    return http_request_find_field(q, wanted, i);
+}
 /* Finds the next cookie called `name` in the value of a Cookie header, stores its value in *value
  * and advances *cookies past it. Skips empty cookies. Returns false if there is none. */
 bool next_cookie(struct span *cookies, const char *name, struct span *value);

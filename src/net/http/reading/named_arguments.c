@@ -36,6 +36,7 @@ struct collector {
     struct buf text;               /* The bytes of all values, one after another. */
     struct buf given;              /* An array of `count` elements of struct collected_value. */
     size_t count;
+    bool has_option;
     bool has_empty_list; /* As in struct arg_list. */
     struct error *e;
 };
@@ -126,6 +127,7 @@ static int collect(struct collector *g, const struct arg_def *def, struct span t
     buf_put(&g->text, text.data, text.len);
     buf_put(&g->given, &value, sizeof value);
     g->count++;
+    g->has_option |= def->option;
     return g->text.failed || g->given.failed ? error_set(g->e, ERR_NOMEM, "out of memory") : 0;
 }
 
@@ -168,6 +170,19 @@ static void put_values(const struct collector *g, const struct arg_def *def, str
         if (!is_flag(def)) {
             arg_list_add(out, text);
         }
+    }
+}
+
+static void put_options(const struct collector *g, struct arg_list *out)
+{
+    const struct command_def *c = g->command;
+    for (size_t i = 0; i < c->args_count; i++) {
+        if (c->args[i].option) {
+            put_values(g, &c->args[i], out);
+        }
+    }
+    for (size_t i = 0; i < COMMON_COUNT; i++) {
+        put_values(g, &common_options[i], out);
     }
 }
 
@@ -227,13 +242,8 @@ static int fill_gaps(struct collector *g)
 static int write_args(struct collector *g, int rc, struct arg_list *out)
 {
     const struct command_def *c = g->command;
-    for (size_t i = 0; rc == 0 && i < c->args_count; i++) {
-        if (c->args[i].option) {
-            put_values(g, &c->args[i], out);
-        }
-    }
-    for (size_t i = 0; rc == 0 && i < COMMON_COUNT; i++) {
-        put_values(g, &common_options[i], out);
+    if (rc == 0 && g->has_option) {
+        put_options(g, out);
     }
     if (rc == 0 && needs_dashes(g)) {
         arg_list_add(out, span_of("--"));
