@@ -4,7 +4,6 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "store/ledger/ledger_pass.h"
 #include "store/records/records.h"
 
 bool bill_is_valid(struct span bytes)
@@ -76,6 +75,10 @@ int bill_check(const struct store *s, uint32_t newest, struct bill_table *balanc
     struct ledger_entry entry;
     struct bill_line line;
     uint64_t unexplained = 0; /* Unsigned, so that it wraps around instead of overflowing. */
+    ledger_read(s, newest, &entry);
+    if (bill_only_charges(s, &entry)) {
+        return 0;
+    }
     bill_table_clear(balances);
     for (uint32_t serial = newest; serial != 0; serial = entry.previous) {
         ledger_read(s, serial, &entry);

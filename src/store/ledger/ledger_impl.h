@@ -84,6 +84,9 @@ int ledger_check(const struct store *s, struct error *e);
 
 /* Returns whether the bytes are well-formed lines that fit into one entry. */
 bool bill_is_valid(struct span bytes);
+/* Returns true if the order's lines are well-formed, add up to its price and have no negative
+ * number. Such a bill is valid and keeps the invariants, and most bills are of this kind. */
+bool bill_only_charges(const struct store *s, const struct ledger_entry *newest);
 /* Checks the invariants of bills for the order whose newest entry has the serial number `newest`.
  * `balances` is scratch space. Returns 0, ERR_CONFLICT or ERR_NOMEM. */
 int bill_check(const struct store *s, uint32_t newest, struct bill_table *balances,

@@ -1,4 +1,4 @@
-/* Shortcuts for a pass over the whole ledger, as when a snapshot is loaded. Private to src/store.
+/* A shortcut for a pass over the whole ledger, as when a snapshot is loaded. Private to src/store.
  */
 #ifndef USHER_STORE_LEDGER_PASS_H
 #define USHER_STORE_LEDGER_PASS_H
@@ -9,8 +9,5 @@
  * kept for the next entry. */
 uint32_t ledger_find_order(const struct store *s, const struct ledger_entry *entry,
                            uint32_t *cursor);
-/* Returns true if the order's lines are well-formed, add up to its price and have no negative
- * number. Such a bill passes bill_is_valid() and bill_check(), which take several times as long. */
-bool bill_only_charges(const struct store *s, const struct ledger_entry *newest);
 
 #endif

@@ -148,14 +148,19 @@ void store_keys(const struct store *s, struct span prefix, struct span after,
     }
 }
 
-struct span store_key_at(const struct store *s, struct span prefix, uint64_t position)
+/* Not inlined, so that the usual answer of store_key_at() needs no stack frame. The leader asks for
+ * each kind of timed work after each log entry. */
+static __attribute__((noinline)) struct span find_key_at(const struct store *s, struct span prefix,
+                                                         uint64_t position)
 {
-    if (!may_have_prefix(s, prefix)) {
-        return SPAN_EMPTY;
-    }
     const struct tree_node *n = position == 0 ? tree_after(s->kv, prefix, /* equal= */ true)
                                               : tree_skip(s->kv, prefix, position);
     bool found = n != NULL && n->key_len >= prefix.len &&
                  span_eq(span_make(tree_key(n).data, prefix.len), prefix);
     return found ? tree_key(n) : SPAN_EMPTY;
+}
+
+struct span store_key_at(const struct store *s, struct span prefix, uint64_t position)
+{
+    return may_have_prefix(s, prefix) ? find_key_at(s, prefix, position) : SPAN_EMPTY;
 }

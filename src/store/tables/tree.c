@@ -40,8 +40,10 @@ int span_compare(struct span a, struct span b)
         uint64_t x = load_big_endian(a.data + n - sizeof x),
                  y = load_big_endian(b.data + n - sizeof y);
         c = (x > y) - (x < y);
-    } else if (n > 0) {
-        c = memcmp(a.data, b.data, n);
+    } else {
+        for (; c == 0 && at < n; at++) {
+            c = (unsigned char)a.data[at] - (unsigned char)b.data[at];
+        }
     }
     return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
 }

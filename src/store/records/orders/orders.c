@@ -57,10 +57,24 @@ void store_prefetch_order(const struct store *s, struct span id, struct prefetch
     table_prefetch(&s->orders, id_hash(id), list);
 }
 
+/* A booking looks for its order a dozen times. Most IDs fit into two words, which may overlap, and
+ * comparing those needs no call. */
+static bool has_id(const struct order *o, struct span id)
+{
+    const struct span own = order_id(o);
+    const size_t word = sizeof(uint64_t);
+    if (own.len != id.len || id.len < word || id.len > 2 * word) {
+        return span_eq(own, id);
+    }
+    const size_t last = id.len - word;
+    return memcmp(own.data, id.data, word) == 0 &&
+           memcmp(own.data + last, id.data + last, word) == 0;
+}
+
 uint32_t order_find(const struct store *s, struct span id)
 {
     /* Try the most recently changed order first, because it is often looked up again. */
-    if (s->changed_last != 0 && span_eq(order_id(record_at(s, s->changed_last)->v), id)) {
+    if (s->changed_last != 0 && has_id(record_at(s, s->changed_last)->v, id)) {
         return s->changed_last;
     }
     uint64_t hash = id_hash(id);
@@ -68,7 +82,7 @@ uint32_t order_find(const struct store *s, struct span id)
     for (uint32_t n; (n = table_next(&q)) != 0;) {
         const struct order_record *r = record_at(s, n);
         /* `tag` holds a few bits of the ID's hash. Comparing it first avoids reading most IDs. */
-        if (r->tag == tag_of_hash(hash) && span_eq(order_id(r->v), id)) {
+        if (r->tag == tag_of_hash(hash) && has_id(r->v, id)) {
             return n;
         }
     }
