@@ -62,8 +62,6 @@ bool buf_grow(struct buf *b, size_t more)
     return true;
 }
 
-void buf_put_str(struct buf *b, const char *s) { buf_put(b, s, strlen(s)); }
-
 void buf_vprintf(struct buf *b, const char *fmt, va_list args)
 {
     va_list again;

@@ -62,7 +62,8 @@ static inline void buf_put(struct buf *b, const void *data, size_t len)
         b->len += len;
     }
 }
-void buf_put_str(struct buf *b, const char *s); /* Appends a C string without its NUL. */
+/* Appends a C string without its NUL. */
+static inline void buf_put_str(struct buf *b, const char *s) { buf_put(b, s, strlen(s)); }
 /* Returns a view of the contents, which is valid until the buffer changes. */
 static inline struct span buf_span(const struct buf *b)
 {

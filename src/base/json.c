@@ -105,8 +105,19 @@ void json_put_comma(struct buf *b)
 
 void json_put_key(struct buf *b, const char *key)
 {
+    const struct span name = span_of(key);
     json_put_comma(b);
-    json_put_string(b, span_of(key));
+    /* Nearly every key is a plain word, and a response has dozens. */
+    if (json_plain_length(name) == name.len && buf_reserve(b, name.len + 3)) {
+        uint8_t *to = b->data + b->len;
+        to[0] = '"';
+        memcpy(to + 1, name.data, name.len);
+        to[name.len + 1] = '"';
+        to[name.len + 2] = ':';
+        b->len += name.len + 3;
+        return;
+    }
+    json_put_string(b, name);
     buf_put_u8(b, ':');
 }
 

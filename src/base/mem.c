@@ -52,11 +52,10 @@ void *mem_alloc_aligned(size_t align, size_t bytes)
 
 void *mem_realloc(void *old, size_t bytes)
 {
-    void *p = is_test_failure() ? NULL : realloc(old, bytes != 0 ? bytes : 1);
-    if (p != NULL && old == NULL) {
-        atomic_fetch_add_explicit(&live_blocks, 1, memory_order_relaxed);
+    if (old == NULL) {
+        return mem_alloc(bytes);
     }
-    return p;
+    return is_test_failure() ? NULL : realloc(old, bytes != 0 ? bytes : 1);
 }
 
 void mem_free(void *p)
