@@ -317,16 +317,13 @@ local function judge_at(tx, ask, event, trace, is_real, only, first)
         elseif first then
             trace_unreached(tx, ask, event, trace, rule)
         else
-            ---@type table|false|nil
             local denial = evaluate(tx, ask, rule, false, seen)
             -- Drop the rejection if a manager has overridden this rule with --override. Otherwise fill in its defaults.
-            if denial then denial = not M.skips(tx, rule) and with_defaults(tx, rule, denial) end
-            if trace then
-                add_trace(trace, rule, event, denial or nil)
-            elseif denial then
-                return denial
+            if denial and not M.skips(tx, rule) then
+                first = with_defaults(tx, rule, denial)
+                if not trace then return first end
             end
-            first = denial or nil
+            if trace then add_trace(trace, rule, event, first) end
         end
     end
     if is_real and (plugins.rules or settings.observers[1]) then run_observers(tx, ask, event, trace) end
@@ -341,8 +338,8 @@ end
 ---@param is_real? boolean False for a candidate of a search, which observing rules do not see.
 ---@return table|nil denial The first rejection, or nil if the request is allowed.
 function M.judge(tx, ask, trace, is_real)
+    local events = ask.events
     M.complete(tx, ask) -- Adds the request's methods and computed fields.
-    local events = rawget(ask, "events")
     if not events then
         local own = ask.verb == "reseat" and asks.spans_events(ask) and asks.for_event(ask, ask.event) or ask
         return judge_at(tx, own, ask.event, trace, is_real)

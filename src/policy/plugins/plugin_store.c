@@ -25,8 +25,13 @@ uint64_t plugins_generation(const struct store *s)
 bool plugin_record(const struct store *s, struct span name, struct span *json)
 {
     char key[KV_KEY_BYTES_MAX];
-    int len = snprintf(key, sizeof key, PLUGIN_RECORD_PREFIX "%.*s", SPAN_ARG(name));
-    return (size_t)len < sizeof key && store_kv(s, span_make(key, (size_t)len), json);
+    const size_t prefix_len = sizeof PLUGIN_RECORD_PREFIX - 1;
+    if (name.len == 0 || name.len >= sizeof key - prefix_len) {
+        return false;
+    }
+    memcpy(key, PLUGIN_RECORD_PREFIX, prefix_len);
+    memcpy(key + prefix_len, name.data, name.len);
+    return store_kv(s, span_make(key, prefix_len + name.len), json);
 }
 
 static bool save_first(void *arg, const struct kv *kv)

@@ -85,10 +85,10 @@ const struct rule_cost *rules_costliest(struct policy *p)
 static int protected_call(lua_State *L)
 {
     luaL_checkany(L, 1);
-    bool ok = diagnostics_pcall(L, lua_gettop(L) - 1, LUA_MULTRET) == LUA_OK;
+    bool ok = diagnostics_pcall_above_handler(L, lua_gettop(L) - 1, LUA_MULTRET) == LUA_OK;
     luaL_checkstack(L, 1, NULL);
     lua_pushboolean(L, ok);
-    lua_insert(L, 1);
+    lua_replace(L, 1);
     return lua_gettop(L);
 }
 

@@ -242,21 +242,28 @@ int diagnostics_on_error(lua_State *L)
     return 1;
 }
 
+int diagnostics_pcall_above_handler(lua_State *L, int args, int results)
+{
+    int handler = lua_gettop(L) - args;
+    lua_pushcfunction(L, diagnostics_on_error);
+    lua_insert(L, handler);
+    int status = atomic_pcall(L, args, results, handler);
+    struct diagnostics *d = &vm_of(L)->diagnostics;
+    if (status != LUA_OK && vm_of(L)->rule_state.hook_depth > 0 && d->wrong_call.where[0] != 0) {
+        /* If the author's function is still running, only a built-in hook has failed. */
+        d->wrong_call.is_in_hook |= d->wrong_call.calls > stack_depth(L);
+    }
+    return status;
+}
+
 int diagnostics_pcall(lua_State *L, int args, int results)
 {
     if (!lua_checkstack(L, 1)) {
         return atomic_pcall(L, args, results, 0);
     }
     int handler = lua_gettop(L) - args;
-    lua_pushcfunction(L, diagnostics_on_error);
-    lua_insert(L, handler);
-    int status = atomic_pcall(L, args, results, handler);
+    int status = diagnostics_pcall_above_handler(L, args, results);
     lua_remove(L, handler);
-    struct diagnostics *d = &vm_of(L)->diagnostics;
-    if (status != LUA_OK && vm_of(L)->rule_state.hook_depth > 0 && d->wrong_call.where[0] != 0) {
-        /* If the author's function is still running, only a built-in hook has failed. */
-        d->wrong_call.is_in_hook |= d->wrong_call.calls > stack_depth(L);
-    }
     return status;
 }
 

@@ -38,6 +38,9 @@ const char *diagnostics_wrong_call(lua_State *L, int index);
 int diagnostics_on_error(lua_State *L);
 /* Works like lua_pcall() with that message handler. */
 int diagnostics_pcall(lua_State *L, int args, int results);
+/* The same, but the message handler stays below the results, for a caller that can reuse its slot.
+ * The stack must have room for it. */
+int diagnostics_pcall_above_handler(lua_State *L, int args, int results);
 
 /* Appends the JSON members `printed` and `costs` of a dry run, unless they are empty. "printed"
  * lists the lines that the policy printed, and "costs" lists how many Lua instructions each rule

@@ -531,7 +531,9 @@ void housekeeping_schedule(struct service *s)
         wait_ms = until_work_ms;
     }
     uint64_t until_tick_ms = POLICY_TICK_MS - now % POLICY_TICK_MS;
-    if (until_tick_ms < wait_ms && wants_tick(s, store)) {
+    /* Unless this minute's work has run, upkeep_due() has just found that there is none. */
+    bool has_ticked = h->tick >= now / POLICY_TICK_MS;
+    if (has_ticked && until_tick_ms < wait_ms && wants_tick(s, store)) {
         wait_ms = until_tick_ms;
     }
     s->env->ops->timer_start(h->timer, wait_ms);
