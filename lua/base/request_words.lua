@@ -42,7 +42,8 @@ end
 ---@return integer?
 function M.find_option(words, option)
     local with_value = option .. "="
-    for i, word in ipairs(words) do
+    for i = 1, #words do
+        local word = words[i]
         if word == "--" then break end
         if word == option or string.find(word, with_value, 1, true) == 1 then return i end
     end
@@ -77,9 +78,10 @@ function M.match(words, first, positionals, option_of, is_brief)
             line.literal_from = #line.given + 1
         else
             local item = { from = at, position = at, prefix = "", text = word, argument = line.next }
-            local option = name and option_of(name:gsub("_", "-"), line, word)
-            if name and option then
-                item.option = name:gsub("_", "-")
+            local dashed = name and name:gsub("_", "-")
+            local option = dashed and option_of(dashed, line, word)
+            if option then
+                item.option = dashed
                 item.argument = option.name and option -- A stand-in has no name.
                 if value then
                     item.prefix = name .. "="
@@ -91,10 +93,10 @@ function M.match(words, first, positionals, option_of, is_brief)
                 line.options[item.option] = item.text
             else
                 item.is_literal = line.literal_from ~= nil
-                table.insert(line.given, word)
+                line.given[#line.given + 1] = word
                 if not (line.next and line.next.many) then line.next = positionals[#line.given + 1] end
             end
-            table.insert(line.items, item)
+            line.items[#line.items + 1] = item
         end
         at = at + 1
     end
@@ -151,7 +153,7 @@ local known_arguments = setmetatable({}, { __mode = "k" }) -- The results of `ar
 ---@return MatchedLine
 function M.read(definition, words, unknown, is_brief)
     known_arguments[definition] = known_arguments[definition] or { M.arguments_of(definition) }
-    local options, positionals = table.unpack(known_arguments[definition])
+    local options, positionals = known_arguments[definition][1], known_arguments[definition][2]
     return M.match(words, 2, positionals, function(name, _, word)
         local is_file_text = name:find "[ \n]" and word:find "\n"
         if name:find "^%-%-" and not is_file_text then return options[name] or unknown or M.FLAG end

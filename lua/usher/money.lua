@@ -26,11 +26,10 @@ end
 ---@return string text The formatted amount, without a currency symbol.
 function M.decimal(amount, currency)
     local places = M.exponent(currency)
-    local sign, digits = ("%d"):format(amount):match "^(%-?)(%d+)$"
-    if places == 0 then return sign .. digits end
-    -- Pad with zeros, so that at least one digit comes before the decimal point.
-    digits = ("0"):rep(places + 1 - #digits) .. digits
-    return ("%s%s.%s"):format(sign, digits:sub(1, -places - 1), digits:sub(-places))
+    -- The precision pads with zeros, so that at least one digit comes before the decimal point.
+    local digits = ("%." .. places + 1 .. "d"):format(amount)
+    if places == 0 then return digits end
+    return digits:sub(1, -places - 1) .. "." .. digits:sub(-places)
 end
 
 --- Formats an amount with its currency's code, such as "35.00 EUR".

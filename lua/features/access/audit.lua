@@ -41,6 +41,7 @@ for _, kind in ipairs(M.KINDS) do IS_KIND[kind] = true end
 --- stays small. "…" marks what was removed. `depth` is the nesting depth of `value`, and is needed only for a table.
 local function shortened(value, depth)
     if type(value) == "string" then
+        if #value <= TEXT_CHARACTERS_MAX then return value end
         -- `cut` is the byte position of the first character over the limit. Invalid UTF-8 is not truncated.
         local cut = utf8.len(value) and utf8.offset(value, TEXT_CHARACTERS_MAX + 1)
         return cut and cut <= #value and value:sub(1, cut - 1) .. "…" or value

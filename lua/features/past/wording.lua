@@ -13,6 +13,7 @@ local ANONYMOUS = "^forgotten%-"
 local FIELDS = { metadata = "metadata", contact = "contact", answers = "answers", ticket_answers = "ticket answers",
     ticket_data = "ticket data", check_ins = "check-ins", staff_notes = "notes", codes = "codes", items = "items",
     payment_lock = "open payments" }
+local FIELD_NAMES = require("base.collections").sorted_keys(FIELDS)
 --- These are shown in full, so equal values differ only in how their JSON is written.
 local IS_JSON = { metadata = true, contact = true, answers = true, ticket_answers = true, ticket_data = true }
 local MINOR_FIELDS = { { "tickets", "ticket codes or check-ins changed" }, { "charges", "charges changed" },
@@ -69,17 +70,24 @@ local function seat_text(seat, count)
         seat.type and "=" .. seat.type or "")
 end
 
+--- Adds the tickets to `counts` by their texts, or subtracts them. Returns those texts.
+local function count_seats(counts, seats, sign)
+    local names = {}
+    for i, seat in ipairs(seats) do
+        names[i] = seat_text(seat)
+        counts[names[i]] = (counts[names[i]] or 0) + sign * (seat.count or 1)
+    end
+    return names
+end
+
 --- Lists the tickets of `order` that `other` lacks, or returns nil.
 local function seats_text(order, other)
     local texts, surplus = {}, {}
-    for sign, seats in pairs { [1] = order.seats, [-1] = other and other.seats } do
-        for _, seat in ipairs(seats) do
-            surplus[seat_text(seat)] = (surplus[seat_text(seat)] or 0) + sign * (seat.count or 1)
-        end
-    end
-    for _, seat in ipairs(order.seats) do
-        local count = surplus[seat_text(seat)]
-        if count > 0 then texts[#texts + 1], surplus[seat_text(seat)] = seat_text(seat, seat.count and count), 0 end
+    local names = count_seats(surplus, order.seats, 1)
+    if other and other.seats then count_seats(surplus, other.seats, -1) end
+    for i, name in ipairs(names) do
+        local seat, count = order.seats[i], surplus[name]
+        if count > 0 then texts[#texts + 1], surplus[name] = seat.count and seat_text(seat, count) or name, 0 end
     end
     local rest = #texts > SEATS_MAX and (" and %d more"):format(#texts - SEATS_MAX) or ""
     return texts[1] and table.concat(texts, " ", 1, math.min(#texts, SEATS_MAX)) .. rest
@@ -145,8 +153,8 @@ local function add_money(phrases, old, new)
 end
 
 local function add_fields(phrases, old, new)
-    for _, name in ipairs(diff.names(old.hashes, new.hashes)) do
-        if FIELDS[name] and old.hashes[name] ~= new.hashes[name] then
+    for _, name in ipairs(FIELD_NAMES) do
+        if old.hashes[name] ~= new.hashes[name] then
             local count = #phrases
             phrases:compare(FIELDS[name], old[name], new[name])
             local is_shown = IS_JSON[name] and old[name] ~= nil

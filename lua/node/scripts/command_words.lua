@@ -88,7 +88,7 @@ local function joined(value) return is_list(value) and table.concat(append_value
 local prepared = setmetatable({}, { __mode = "k" })
 
 local function prepare(definition)
-    local list = {}
+    local list = { list_keys = {} } ---@type AcceptedArguments
     for i, argument in ipairs(definition.args) do
         list[i] = { key = (argument.name:gsub("-", "_")), flag = argument.option and "--" .. argument.name,
             type = argument.type, many = argument.many, required = argument.required, default = argument.default,
@@ -96,6 +96,7 @@ local function prepare(definition)
             empty_is_all = argument.empty_is_all,
             has_pairs = argument.option and argument.many and argument.value:find "^%u+=%u+",
             has_commas = argument.type == "string" and not argument.many and argument.value:find("[,", 1, true) }
+        if argument.many then table.insert(list.list_keys, list[i].key) end
     end
     for _, key in ipairs(COMMON_OPTIONS) do list[#list + 1] = { key = key, flag = "--" .. key:gsub("_", "-") } end
     prepared[definition] = list

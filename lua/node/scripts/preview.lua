@@ -4,7 +4,6 @@ local is_internal_key = require "features.policies.is_internal_key"
 local money = require "usher.money"
 local past_lines = require "features.past.lines"
 local sample_details = require "node.scripts.sample_details"
-local sorted_keys = require("base.collections").sorted_keys
 local wording = require "features.past.wording"
 
 local M = {}
@@ -40,9 +39,21 @@ local function venue_zone(host)
     return ((profile.web or {}).shop or {}).time_zone
 end
 
+--- Iterates over the lines that are not empty. A pattern would take as long as decoding them.
+local function each_line(text)
+    local from = 1
+    return function()
+        while from <= #text do
+            local start, stop = from, text:find("\n", from, true) or #text + 1
+            from = stop + 1
+            if stop > start then return text:sub(start, stop - 1) end
+        end
+    end
+end
+
 local function changes_in(lines, zone)
     local changes = json.list()
-    for _, change in ipairs(lines and past_lines.read(lines:gmatch "[^\n]+", json.decode)[1].changes or {}) do
+    for _, change in ipairs(lines and past_lines.read(each_line(lines), json.decode)[1].changes or {}) do
         local function value() return (change.after or change.before).value end
         local is_hidden = change.kind == "key" and is_internal_key(change.id, { get = value })
         local text = not is_hidden and wording.change(change, json.encode, zone)
@@ -58,7 +69,7 @@ end
 --- Returns the first of their zones.
 local function name_events(context, copy, amounts, named)
     local zone
-    for _, name in ipairs(sorted_keys(amounts or {})) do
+    for name in pairs(amounts or {}) do
         local id = not named[name] and name:match "^event (.*)"
         local outcome = id and context.copy_call(copy, "usher:event", "--", id)
         if outcome then
@@ -111,7 +122,7 @@ local function describer(context, copy, command_line)
         local zone = name_events(context, copy, amounts, named) or default_zone
         local changes = changes_in(outcome and outcome.lines, zone)
         if row.action == "reject" then changes[1] = { text = "rejected: " .. row.changes } end
-        local sample = { name = name, command = command_line(words), changes = changes,
+        local sample = { name = name, command = row.command or command_line(words), changes = changes,
             money = Choice.money_of(amounts) }
         local definition = context.host.define(name)
         if definition then sample_details.add(sample, definition, words, outcome, zone) end

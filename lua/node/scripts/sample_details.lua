@@ -2,7 +2,6 @@
 local feature_files = require "base.feature_files"
 local money = require "usher.money"
 local request_words = require "base.request_words"
-local sorted_keys = require("base.collections").sorted_keys
 local wording = require "features.past.wording"
 
 local M = {}
@@ -17,13 +16,15 @@ local function describer_of(definition)
     end
 end
 
----@param sample PreviewSample
----@param definition table The command, as `host.define` returns it.
----@param words (string|number)[] A batch may have numbers.
----@param outcome? CopyOutcome Nil if the write was rejected.
----@param zone? string The time zone in which to show times.
-function M.add(sample, definition, words, outcome, zone)
-    local response, amounts = outcome and outcome.response, outcome and outcome.amounts or {}
+local function takes_time(definition)
+    for i = 1, #definition.args do
+        if definition.args[i].type == "time" then return true end
+    end
+    return false
+end
+
+--- Returns the text of each argument that was given, and shows the times in the sample's command as dates.
+local function read_request(sample, definition, words, zone)
     local request, texts = {}, {}
     for i, word in ipairs(words) do texts[i] = tostring(word) end
     for _, value in ipairs(request_words.values(definition, texts)) do
@@ -35,16 +36,27 @@ function M.add(sample, definition, words, outcome, zone)
         end
         if argument.name then request[argument.name] = value.text end
     end
+    return request
+end
+
+---@param sample PreviewSample
+---@param definition table The command, as `host.define` returns it.
+---@param words (string|number)[] A batch may have numbers.
+---@param outcome? CopyOutcome Nil if the write was rejected.
+---@param zone? string The time zone in which to show times.
+function M.add(sample, definition, words, outcome, zone)
+    local response, amounts = outcome and outcome.response, outcome and outcome.amounts or {}
     local describe = response and describer_of(definition)
+    local request = (describe or takes_time(definition)) and read_request(sample, definition, words, zone)
     if describe then
         -- A policy may replace or wrap the command, and give it another response.
         local fits, subject, text = pcall(describe, response, request)
         if fits and text then table.insert(sample.changes, { subject = subject, text = text }) end
     end
-    for _, name in ipairs(sorted_keys(amounts)) do
+    for name, amount in pairs(amounts) do
         local label, currency = name:match "^value (.*) (%S*)$"
         if label then
-            table.insert(sample.changes, { text = label .. ": " .. money.format(amounts[name], currency) })
+            table.insert(sample.changes, { text = label .. ": " .. money.format(amount, currency) })
         end
     end
 end

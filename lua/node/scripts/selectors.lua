@@ -54,15 +54,20 @@ local function is_affected(accepted, given)
     for i = 1, #given do
         if nil_keys.of[given[i]] then return true end
     end
-    for i = 1, #accepted do
-        if accepted[i].many and nil_keys.of[given[accepted[i].key]] then return true end
+    local list_keys = accepted.list_keys
+    for i = 1, #list_keys do
+        if nil_keys.of[given[list_keys[i]]] then return true end
     end
     return false
 end
 
+---@class AcceptedArguments
+---@field [integer] table Each has `key`, and may have `flag`, `many`, `has_pairs` and `selects`.
+---@field list_keys string[] The keys of those with `many`.
+
 --- Returns an error message if the source of a call's table names a selector that the table lacks.
 ---@param name string
----@param accepted { key: string, flag: string?, many: boolean?, has_pairs: any, selects: boolean? }[]
+---@param accepted AcceptedArguments
 ---@param given table
 ---@return string?
 function M.problem(name, accepted, given)

@@ -1,9 +1,9 @@
 /* The `host` table: the C functions on which lua/node/scripts/runtime.lua is built. Each runs
  * inside a task's coroutine. A function that must wait yields, and task_wake() resumes it. */
 #define LOG_MODULE "script"
-#include <stdio.h>
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -152,10 +152,11 @@ static int add_request_id(struct task *t, struct await *a, int argc)
             return argc;
         }
     }
-    uint64_t random[2];
+    uint8_t random[16];
+    _Static_assert(2 * sizeof random < sizeof a->id, "the ID must fit");
     s->env->ops->random(s->env, random, sizeof random);
-    (void)snprintf(a->id, sizeof a->id, "%016llx%016llx", (unsigned long long)random[0],
-                   (unsigned long long)random[1]);
+    hash_put_hex(random, sizeof random, a->id);
+    a->id[2 * sizeof random] = 0;
     return insert_option(a, argc, "--request", a->id);
 }
 
