@@ -3,14 +3,16 @@
 ---     ./dev bench stadium
 ---
 --- The node blocks 1,000 seats while 2,000 RESP clients watch, and moves the 25,000 orders of a match to another hall.
---- It needs 2,100 open files.
+--- Before that, its CPU time for `best` is measured. It needs 2,100 open files. $USHER names another program.
 package.path = "./?.lua;" .. package.path
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
+local node_cpu = require "tests.bench.node_cpu"
 local process = require "spec.support.process"
 local uv = require "luv"
 
 local ROWS, ROW_SEATS, SOLD_ROWS, BLOCKED_ROWS, WATCHERS, SECONDS_MAX = 600, 100, 500, 10, 2000, 60
+local SEARCHES, PIPELINE = 10000, 100
 
 cluster.usher = os.getenv "USHER" or "build/release/usher"
 local c = cluster.new { n = 1 }
@@ -52,6 +54,20 @@ local function measure(name, listeners, words)
     assert(link:receive())
 end
 
+--- Measures dry runs of `best`, so that each search finds the same seats free.
+local function search(party)
+    local link, part, pid = connect(), { write = table.insert }, c.nodes[1].process.pid
+    for _ = 1, PIPELINE do link.send(part, "best", "match", "ann", tostring(party), "--book", "--dry-run") end
+    local before = node_cpu.process_seconds(pid)
+    for _ = 1, SEARCHES // PIPELINE do
+        assert(link:write(table.concat(part)))
+        for _ = 1, PIPELINE do assert(link:receive()) end
+    end
+    print(("%-40s %6.0f us of the node's CPU time"):format("best for a party of " .. party,
+        (node_cpu.process_seconds(pid) - before) / SEARCHES * 1e6))
+    link:close()
+end
+
 local function block_under_watchers()
     local watchers, words = {}, { "block", "match" }
     for i = 1, WATCHERS do
@@ -69,6 +85,8 @@ add_hall("old", "R")
 add_hall("new", "S")
 c:must(1, "add-event", "match", "old")
 sell()
+search(4)
+search(12)
 block_under_watchers()
 measure("change-hall --dry-run", {}, { "change-hall", "match", "new", "--dry-run" })
 measure("change-hall", {}, { "change-hall", "match", "new" })
