@@ -63,6 +63,25 @@ static void test_new_order_is_visible(void **state)
     assert_int_equal(map[o->places[1].number], SEAT_HELD);
 }
 
+/* The newest order is found by comparing its ID alone, in words of eight bytes. */
+static void test_id_differs_in_any_byte(void **state)
+{
+    struct kit *k = *state;
+    for (size_t len = 1; len <= 25; len++) {
+        char id[26] = { 0 };
+        memset(id, 'a', len);
+        assert_int_equal(kit_take(k, id, "ann", "1", "A1", 0), 0);
+        assert_non_null(store_order(k->s, sp(id)));
+        for (size_t at = 0; at < len; at++) {
+            id[at] = 'b';
+            assert_null(store_order(k->s, sp(id)));
+            id[at] = 'a';
+        }
+        struct effect f = { .kind = EFFECT_FINISH, .id = sp(id), .status = ORDER_CANCELLED };
+        assert_int_equal(kit_do(k, f), 0);
+    }
+}
+
 /* A take with invalid arguments is rejected. */
 static void test_take_rejects_bad_arguments(void **state)
 {
@@ -542,6 +561,7 @@ int main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, kit_setup, kit_teardown)
         T(test_rejects_taken_seat),
         T(test_new_order_is_visible),
+        T(test_id_differs_in_any_byte),
         T(test_take_rejects_bad_arguments),
         T(test_closed_event_and_currency_rules),
         T(test_confirm_and_extend_only_before_expiry),
