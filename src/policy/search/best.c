@@ -95,6 +95,16 @@ static void read_events(struct search *s, int index)
     s->returned_events = s->events;
 }
 
+/* Clears the flags of the seats that are not free. With `restrict` and a mask in place of an `if`,
+ * the compiler handles many seats at once. */
+static void clear_taken(uint8_t *restrict flags, const uint8_t *restrict status, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t mask = status[i] == SEAT_FREE ? UINT8_MAX : 0;
+        flags[i] &= mask;
+    }
+}
+
 /* Initializes the seat flags in s->seat. A seat gets SEAT_OPEN if it is free at all events of the
  * search. Such a seat also gets SEAT_OK if it is in `category`, or if `category` is -1. [-0, +1] */
 static void read_seats(struct search *s, int64_t category)
@@ -117,12 +127,7 @@ static void read_seats(struct search *s, int64_t category)
                 status[p->number] = SEAT_FREE;
             }
         }
-        /* Use a bit mask instead of an `if`, because the CPU cannot predict which seats are
-         * free. */
-        for (uint32_t i = 0; i < n; i++) {
-            const uint8_t mask = status[i] == SEAT_FREE ? UINT8_MAX : 0;
-            s->seat[i] &= mask;
-        }
+        clear_taken(s->seat, status, n);
     }
     for (uint32_t i = 0; category >= 0 && i < n; i++) {
         if (chart_seat_category(s->chart, i) != category) {

@@ -34,6 +34,22 @@ bool best_check_seats(struct search *s, uint32_t first, uint32_t end)
     return all_allowed;
 }
 
+/* Returns the first seat in [from, end) that has SEAT_OK, or `end`. It tests eight seats at a time,
+ * because a search in a full stadium passes tens of thousands. */
+static uint32_t skip_taken(const uint8_t *flags, uint32_t from, uint32_t end)
+{
+    for (uint64_t word; from + sizeof word <= end; from += sizeof word) {
+        memcpy(&word, flags + from, sizeof word);
+        if ((word & UINT64_C(0x0101010101010101) * SEAT_OK) != 0) {
+            break;
+        }
+    }
+    while (from < end && !(flags[from] & SEAT_OK)) {
+        from++;
+    }
+    return from;
+}
+
 /* Finds the next run of at least `min` adjacent usable seats in the row, starting at `*at`. Sets
  * [*at, *end) to the run, or returns false if there is none. */
 static bool next_run(struct search *s, const struct chart_row *row, uint32_t min, uint32_t *at,
@@ -42,7 +58,7 @@ static bool next_run(struct search *s, const struct chart_row *row, uint32_t min
     uint32_t row_end = row->first + row->count;
     for (uint32_t i = *at; i < row_end;) {
         if (!best_is_usable(s, i)) {
-            i++;
+            i = skip_taken(s->seat, i + 1, row_end);
             continue;
         }
         uint32_t run_end = i + 1;
