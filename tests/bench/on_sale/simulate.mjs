@@ -27,7 +27,7 @@ const startedAt = Date.now(), samples = [], errors = [], mailed = startRelay(opt
 /** Runs a visitor, who arrives at a random time. */
 async function visit(visitor) {
     const [from, to] = sale.random() < LATE ? [opens, opens + saleMs] : [startedAt, opens];
-    await sleep(from + (to - from) * sale.random() - Date.now());
+    await sleep(Math.max(0, from + (to - from) * sale.random() - Date.now()));
     await visitor.run().catch((error) => {
         if (errors.push(`visitor ${visitor.id}, ${visitor.state}: ${error.message}`) <= 5) console.log(errors.at(-1));
         visitor.state = "failed";
