@@ -97,10 +97,14 @@ describe("search", function()
         end
         c:must(leader, "book", "club", "td", "Main_floor-4-2")
         c:must(leader, "book", "hall", "te", "K7")
+        -- These orders have the numbers of those seats only in a customer ID, a name and a phone number.
+        book("e1", "guest-4c9e", "A18", { name = "K7 Records" })
+        book("e1", "tf", "A19", { name = "4 Seasons", phone = "+49 40 1041" })
         for text, expected in pairs {
             ["Main floor, Table 4, seat 1"] = "tb", ["Main floor-4-1"] = "tb", ["Loft, Tisch 1, Platz 1"] = "tc",
             ["Main floor, Table 1"] = "ta", ["Table 4"] = "td tb", ["Loft, Table 4, seat 1"] = "",
             ["Stalls, Row K, seat 7"] = "te", ["Rang K, place 7"] = "te", ["Circle, Row K, seat 7"] = "", Stalls = "",
+            ["Table 1041"] = "", ["4 seasons"] = "tf",
         } do
             assert.equal(expected, found(text), text)
         end

@@ -219,7 +219,7 @@ int node_search(lua_State *L)
     luaL_argcheck(L, limit >= 1 && limit <= SEARCH_RESULTS_MAX, 2, "out of range");
     const struct store *store = script_store(L);
     const struct event *ev = event_id.data != NULL ? store_event(store, event_id) : NULL;
-    bool discreet = lua_toboolean(L, 5);
+    bool discreet = lua_toboolean(L, 5), labels_only = lua_toboolean(L, 6);
     struct search_run *run = push_owned(L, sizeof *run, free_search);
     struct error e;
     run->limit = (uint32_t)limit + 1; /* One extra result shows whether there are more. */
@@ -239,6 +239,7 @@ int node_search(lua_State *L)
         return push_failure(L, &e);
     }
     run->query.discreet = discreet;
+    run->query.labels_only = labels_only;
     lua_replace(L, 1); /* search_one_slice() expects `run` at stack index 1. */
     return search_one_slice(L, LUA_OK, 0);
 }

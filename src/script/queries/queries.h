@@ -14,10 +14,10 @@ void queries_tick(struct queries *q);
 /* The functions below yield between slices of work. On failure they return nil, message, code.
  * MAY_RAISE */
 
-/* Implements node.search(text, limit, event, after, discreet), which searches for orders. Returns
- * the IDs of the newest `limit` matches as a list, and whether there are more. `event` is nil, or
- * the ID of the only event to search. `after` is nil, or the ID of an order; then only older orders
- * match. For `discreet`, see struct search_document. */
+/* Implements node.search(text, limit, event, after, discreet, labels_only), which searches for
+ * orders. Returns the IDs of the newest `limit` matches as a list, and whether there are more.
+ * `event` is nil, or the ID of the only event to search. `after` is nil, or the ID of an order;
+ * then only older orders match. For the last two arguments, see struct search_query. */
 int node_search(lua_State *L);
 /* Implements node.orders_mentioning(address), which is like node.search for the newest 1,000 orders
  * that mention an email address (mentions.h). */

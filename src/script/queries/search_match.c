@@ -536,7 +536,8 @@ bool search_query_matches(const struct search_query *q, const struct search_docu
         matches = o->places[i].event == q->event;
     }
     for (size_t i = 0; i < q->terms_count && matches; i++) {
-        matches = term_matches(&q->terms[i], d);
+        const struct search_term *t = &q->terms[i];
+        matches = q->labels_only ? has_label(d, buf_span(&t->folded)) : term_matches(t, d);
     }
     return matches && (q->address.len == 0 || mentions_include(&d->mentions, q->address));
 }

@@ -58,6 +58,7 @@ struct search_query {
     struct search_term terms[SEARCH_TERMS_MAX];
     size_t terms_count;
     bool discreet;       /* See struct search_document. */
+    bool labels_only;    /* If true, a term matches only as a whole label or code. */
     uint32_t event;      /* If not 0, only orders for the event with this number match. */
     struct span address; /* If not empty, only orders that mention it match. */
     struct search_signature required; /* The Bloom filter bits for `event` and `address`. */

@@ -94,7 +94,8 @@ local function matching_orders(text, limit, req, is_door)
     local ids, more_or_message, code = node.search(text, limit, req.event, req.after, is_door)
     for _, label in ipairs(labels_for(text)) do
         if not ids or ids[1] then break end
-        ids, more_or_message, code = node.search(label, limit, req.event, req.after, is_door)
+        -- Only labels count. As a word, the "4" of "Table 4" would also start one in 16 guests' random IDs.
+        ids, more_or_message, code = node.search(label, limit, req.event, req.after, is_door, true)
     end
     return ids, more_or_message, code
 end
