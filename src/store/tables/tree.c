@@ -50,9 +50,9 @@ int span_compare(struct span a, struct span b)
 
 void tree_node_init(struct tree_node *n, struct span key)
 {
-    const uint32_t len_max = (1u << TREE_KEY_BITS) - 1;
-    ASSERT(key.len <= len_max);
-    *n = (struct tree_node){ .key_len = key.len & len_max };
+    enum { LEN_MAX = (1 << TREE_KEY_BITS) - 1 };
+    ASSERT(key.len <= LEN_MAX);
+    *n = (struct tree_node){ .key_len = key.len & LEN_MAX };
     memcpy(n + 1, key.data, key.len);
 }
 
