@@ -209,12 +209,12 @@ void vitals_tick(struct cluster *c)
     }
     watch_progress(c);
     c->lacks_plugin = lacks_plugin_alone(c);
-    if (is_due || has_news(c)) {
-        send_report(c);
-    }
     if (is_due) {
         state->vitals_sent_ms = now_ms(c);
-        send_pings(c);
+        send_pings(c); /* This can mark a link as broken, so it comes before the report. */
+    }
+    if (is_due || has_news(c)) {
+        send_report(c);
     }
     links_count_flaps(c);
 }

@@ -101,6 +101,33 @@ static void test_only_link_stays(void **state)
     end_world(w);
 }
 
+static bool sees_deaf_member(void *arg)
+{
+    const struct cluster_status status = node_status(arg);
+    bool found = false;
+    for (size_t i = 0; i < status.members_count; i++) {
+        found = found || status.members[i].deaf;
+    }
+    return found;
+}
+
+/* What `doctor` shows on one node must already count for `health` on another. */
+static void test_broken_link_is_reported_when_it_is_noticed(void **state)
+{
+    (void)state;
+    for (unsigned seed = 720; seed < 730; seed++) {
+        struct world *w = start_members(seed, 3, 3);
+        struct node *leader = world_leader(w), *a = follower(w), *b = third_of(w, leader, a);
+        sim_block(w->sim, a->address, b->address, true);
+        assert_true(sim_run_until(w->sim, 10000, sees_deaf_member, a));
+        sim_run(w->sim, 10); /* Enough for a message, but not for the next tick. */
+        struct quorum_answer answer;
+        quorum_ask(leader->c, &(struct quorum_question){ 0 }, &answer);
+        assert_int_equal(answer.failures_left, 0);
+        end_world(w);
+    }
+}
+
 /* The hang shows only after the request has passed, when its record is written. */
 static void test_removal_waits_for_a_disk_that_hung_unnoticed(void **state)
 {
@@ -314,6 +341,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sound_voter_stays_beside_a_faulty_one),
         cmocka_unit_test(test_only_link_stays),
+        cmocka_unit_test(test_broken_link_is_reported_when_it_is_noticed),
         cmocka_unit_test(test_removal_waits_for_a_disk_that_hung_unnoticed),
         cmocka_unit_test(test_second_stall_does_not_excuse_a_hung_disk),
         cmocka_unit_test(test_full_learner_is_not_promoted_beside_the_only_voter),
