@@ -228,7 +228,7 @@ describe("a copy", function()
         assert.is_true(staging:must "status".copy)
         node:kill()
         node:wait(30)
-        for _, received in ipairs(crm.requests) do assert.not_matches("A50", received.body) end
+        for _, received in ipairs(crm.requests) do assert.not_matches("%f[%w]A50%f[%W]", received.body) end
         assert.matches("is live now.*`web.url`", select(2, staging:run "promote"))
         assert.equal(1000, staging:must("book", "1", "cy", "A33", "--method", "cash").price)
         process.wait_for("the webhook", 60, function() return crm.requests[#crm.requests].body:find "A33" end)

@@ -81,7 +81,8 @@ describe("a script's run", function()
     teardown(function() c:close() end)
     before_each(function()
         events = events + 1
-        event, path = "e" .. events, ("%s/%s/chore%d.lua"):format(uv.cwd(), c.dir, events)
+        -- The name must not occur by chance in a hash or an ID.
+        event, path = "show" .. events, ("%s/%s/chore%d.lua"):format(uv.cwd(), c.dir, events)
         must("add-event", event, '[{"row":"A","seats":9}]', "--currency", "EUR")
         for i = 1, 3 do book(i) end
     end)
@@ -272,7 +273,7 @@ describe("a script's run", function()
 
     it("sums up a dry run, asks, and stops before it exceeds that", function()
         save(CREDIT)
-        assert.matches("goodwill +6 writes\n +event +e%d+ +6 changes\n +money +credited +3.87 EUR",
+        assert.matches("goodwill +6 writes\n +event +show%d+ +6 changes\n +money +credited +3.87 EUR",
             (run(1, "--review")))
         local t = at_terminal "--review"
         finally(function() t:close() end)
@@ -305,7 +306,7 @@ describe("a script's run", function()
 
     it("shows rejected writes", function()
         save('for i = 2, 4 do local _ = usher.book { arg[1], "crew", "A" .. i } end', "0.6")
-        assert.matches("\nreject +book e%d+ crew A2 +TAKEN", (select(2, run(0, "--dry-run"))))
+        assert.matches("\nreject +book show%d+ crew A2 +TAKEN", (select(2, run(0, "--dry-run"))))
         assert.matches("2 writes were rejected, the first `book`: TAKEN", (run(0)))
         assert.equal(2, newest().rejected)
     end)
