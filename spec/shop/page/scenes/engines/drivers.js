@@ -119,7 +119,7 @@ exports.launch = async (engine, home, port) => {
     const withElement = (selector, text, work) => until(`${selector} with "${text}"`, async () => {
         const element = await run((css, part) => [...document.querySelectorAll(css)]
             .find((one) => one.textContent.includes(part) && one.getClientRects().length > 0), selector, text);
-        if (!element) throw new Error(await run(() => `${location.href} shows: ${document.body.innerText.slice(0, 500)}`));
+        if (!element) throw new Error(await run(() => `${location.href} shows: ${document.body.innerText.slice(0, 5000)}`));
         await work(Object.values(element)[0], element);
         return true;
     });
@@ -129,7 +129,7 @@ exports.launch = async (engine, home, port) => {
         see: (selector, text = "") => withElement(selector, text, () => {}),
         /** WebKit's driver misses an element that is only partly in view. */
         click: (selector, text = "") => withElement(selector, text, async (id, element) => {
-            await run((target) => target.scrollIntoView({ block: "nearest", behavior: "instant" }), element);
+            await run((target) => target.scrollIntoView({ block: "center", behavior: "instant" }), element);
             return send("click", {}, id);
         }),
         /** Replaces a field's text as an input method does. WebKit's driver has no keys for letters of four bytes. */
