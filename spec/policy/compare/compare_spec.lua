@@ -1,3 +1,4 @@
+-- Labels: slow
 --- Tests the comparison of two policies. Each search has a fixed number of moves, so no result depends on the time.
 local compare = require "usher.house.compare"
 local passes = require "spec.support.example_passes"

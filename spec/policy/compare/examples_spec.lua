@@ -1,3 +1,4 @@
+-- Labels: slow
 --- Tests that a comparison reaches changes which need several things at once, and that its examples are fit to paste.
 local compare = require "usher.house.compare"
 local passes = require "spec.support.example_passes"

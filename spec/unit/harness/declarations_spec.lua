@@ -1,3 +1,4 @@
+-- Labels: slow
 --- Removes or adds one place of a hook or a key in what the check reads, and expects the check to name the other place.
 local files = require "spec.support.files"
 
