@@ -46,5 +46,5 @@ check_source() {
 build_and_simulate() {
     phase "build with sanitizers"
     prepare build asan all fuzzers
-    test_sim 10 110
+    test_sim 4 116
 }

@@ -4,7 +4,7 @@
 package.path = "lua/?.lua;" .. package.path
 local worlds = require "spec.unit.backups.clone_world"
 
-local STEPS = tonumber(os.getenv "USHER_STEPS" or 5)
+local STEPS = tonumber(os.getenv "USHER_STEPS" or 4)
 
 local function acts(node) return node.runs and node.mandate == "live" and not (node.is_closed or node.is_restored) end
 

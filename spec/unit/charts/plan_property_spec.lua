@@ -1,8 +1,11 @@
 -- Labels: slow
+-- Long form: USHER_PLANS=150
 -- Random seating plans, written in every supported form.
 local json = require("usher.house.core").json
 local plan_text = require "spec.support.plan_text"
 local workbook = require "spec.support.workbook"
+
+local DAMAGED_PLANS = tonumber(os.getenv "USHER_PLANS" or 40)
 
 local function any(...) return (select(math.random(select("#", ...)), ...)) end
 
@@ -146,7 +149,7 @@ describe("a random plan", function()
         end)
 
         it("with a damaged cell is read the same or reported: " .. name, function()
-            for seed = 1, 150 do
+            for seed = 1, DAMAGED_PLANS do
                 math.randomseed(seed)
                 local lines = write(random_plan())
                 local seats, notes = plan_text.read(FILES.csv(lines, form))

@@ -1,4 +1,5 @@
 -- Labels: slow
+-- Long form: USHER_CAMERA_TICKETS=50
 --- Tests the door's camera, parties, re-entry and guest lists in a real browser.
 local play = require "spec.shop.page.support.play"
 local plugin_cluster = require "spec.support.plugin_cluster"
@@ -19,7 +20,7 @@ describe("the door of a festival", function()
     teardown(function() c:close() end)
 
     for _, scene in ipairs {
-        { "online", "admits 50 of Usher's tickets and 50 imported ones with the camera" },
+        { "online", "admits Usher's tickets and imported ones with the camera" },
         { "offline", "does so without a network, also after a reload" },
         { "handling", "counts a code in view once, rests while hidden, and explains a camera that fails" },
         { "party", "admits part of a party from a guest list, and a guest again, with and without a network" },

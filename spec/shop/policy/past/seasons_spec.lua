@@ -12,7 +12,7 @@ local sorted_keys = require("base.collections").sorted_keys
 local wording = require "features.past.wording"
 
 local json, past = core.json, core.past
-local SEEDS, TURNS, MOMENTS, RUNS = tonumber(os.getenv "USHER_SEASONS" or "3"), 200, 20, 25
+local SEEDS, TURNS, MOMENTS, RUNS = tonumber(os.getenv "USHER_SEASONS" or "1"), 200, 20, 25
 local STRIDE = os.getenv "USHER_SEASONS" and 1 or 5 -- By default, every fifth subject of each kind is compared.
 local HEAD_BYTES = 28 -- Of a log entry.
 

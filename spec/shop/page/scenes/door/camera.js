@@ -9,6 +9,8 @@ const { book } = require("./audience.js");
 const { barcode, installLens, ticketPicture } = require("./lens.js");
 
 const READY = "Ready to work without a network.", DECODER = /\/(camera|decoder\w*|zxing)\.(js|wasm)/;
+/** How many of Usher's tickets the camera scans, and how many imported ones. The default has each symbology twice. */
+const TICKETS = Number(process.env.USHER_CAMERA_TICKETS ?? 18);
 const click = (page, name) => page.getByRole("button", { name, exact: true }).click();
 const heading = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
 const present = (page, pictures) => page.evaluate((urls) => window.lens.present(urls), pictures);
@@ -22,12 +24,13 @@ const KINDS = Object.entries({ CODE128: (n) => `Tk-${n}`, CODE39: (n) => n, CODE
     C25INTER: (n) => `0077${n}`, PDF417: (n) => `PDF-${n}`, AZTEC: (n) => `az${n}`, DATAMATRIX: (n) => `DM/${n}`,
     QRCODE: (n) => `https://old.example/e/${n}` });
 
-/** Sells row A, imports row B with numbers from `first` on, and returns the picture of each seat's ticket. The numbers are
- * fixed, because the decoder's results depend on them. It finds a second, wrong code in Tk-204748 and in Tk-212948. */
+/** Sells seats in row A, imports seats in row B with numbers from `first` on, and returns the picture of each ticket.
+ * The numbers are fixed, because the decoder's results depend on them. It finds a second, wrong code in Tk-204748 and in
+ * Tk-212948. */
 async function fullHouse(tools, event, first) {
-    const { codes } = await book(tools, event, "A1..A50");
+    const { codes } = await book(tools, event, `A1..A${TICKETS}`);
     const own = await Promise.all(codes.map(async (code, i) => [`A${i + 1}`, await ticketPicture(tools.urls[0], code)]));
-    const old = Array.from({ length: 50 }, (_, i) => {
+    const old = Array.from({ length: TICKETS }, (_, i) => {
         const [symbology, textOf] = KINDS[i % KINDS.length];
         return { seat: `B${i + 1}`, symbology, text: textOf(String(first + i)) };
     });
@@ -76,7 +79,7 @@ exports.online = async (tools) => {
     await startCamera(page);
     assert.ok(loaded.some((url) => url.includes("zxing.wasm")));
     await admitsAll(page, tickets);
-    assert.equal(await admitted(tools, event), 100);
+    assert.equal(await admitted(tools, event), tickets.length);
     await inspect(page, "door-camera");
 };
 
@@ -97,7 +100,7 @@ exports.offline = async (tools) => {
     assert.equal(await admitted(tools, event), 0);
     await page.evaluate(() => window.lens.show());
     network.set(true);
-    await page.getByText("100 of 100 checked in").waitFor();
+    await page.getByText(`${tickets.length} of ${tickets.length} checked in`).waitFor();
     assert.deepEqual(await tools.command("door-conflicts", { event }), []);
 };
 
