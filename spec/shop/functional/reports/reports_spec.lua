@@ -257,7 +257,8 @@ describe("the reports of productions", function()
         c:must(1, "refund", refunded, "700", "--method", "cash")
         close(0, "2000")
         assert.same({ -1300 }, differences(0))
-        c:faults(1, "clock 86400 wall\n")
+        -- At noon, because a count before 06:00 would also take in that night's sales.
+        c:faults(1, ("clock %d wall\n"):format(86400 + 43200 - os.time() % 86400))
         process.wait_for("the next day", 20, function() return c:must(1, "till-counts", "today").day == day(1) end)
 
         c:must(1, "correct-method", by_card, "transfer")
