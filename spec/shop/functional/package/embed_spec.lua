@@ -163,8 +163,11 @@ describe("a node inside another program", function()
         local client = assert(c:connect(1))
         for k = 1, 400 do assert(client:call("book", "1", "u" .. k, "A" .. k)) end
         client:close()
-        c:must(1, "snapshot")
-        c:must(2, "snapshot")
+        for i = 1, 2 do -- The command may respond with an automatic snapshot that had begun before the last bookings.
+            process.wait_for("a snapshot of the bookings", 20, function()
+                return c:must(i, "snapshot").snapshot >= 400
+            end)
+        end
         program = start(c.config, { "default", "2" }, c.dir .. "/example-2.log")
         program.wait('\nrestore (%b{})', 30)
         local restored = payloads(program.process:output(), "restore")[1]
