@@ -2,7 +2,9 @@
 cmake_minimum_required(VERSION 4.4)
 project(usher VERSION 0.9.0 LANGUAGES C)
 
-set(CMAKE_C_STANDARD 11)
+# The arm64 cross compiler (GCC 12) and clang 14 lack C23's new keywords, so the source avoids those.
+# The installed headers stay valid C11 for the programs that include them.
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
