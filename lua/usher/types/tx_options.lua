@@ -122,8 +122,9 @@
 ---@field orphans? boolean Whether the chosen seats may leave an isolated free seat beside them. False forbids this, and
 --- true allows it without penalty. By default, the search avoids it if possible.
 ---@field split? boolean Whether the party may be split into groups of at least two if no block is large enough.
----@field tries? integer The maximum number of blocks (groups of adjacent seats) to evaluate. The default is 1,000. The
---- search also checks at most `32 * tries` seats with the rules' `seat` functions.
+---@field tries? integer The maximum number of blocks (groups of adjacent seats) to evaluate. The search then
+--- checks at most `32 * tries` seats with the rules' `seat` functions. By default, it evaluates 1,000 blocks, and then
+--- one in each category of each row, until half of the request's budget is used.
 
 --- Describes why `tx:best` found no seats.
 ---@class BestFailure

@@ -17,9 +17,9 @@
  * companion seats are used only as a last resort.
  *
  * A block never contains a seat that the `seat` rules reject, and it must pass all rules and price
- * functions. After BEST_CANDIDATES_MAX blocks, the search fails and names the rule that rejected
- * the most blocks. With the option `order` or `leaves`, the rules evaluate the request as a move of
- * an existing order to other seats, and not as a new order.
+ * functions. After BEST_CANDIDATES_MAX blocks, the search only samples the rows. If it fails, it
+ * names the rule that rejected the most blocks. With the option `order` or `leaves`, the rules
+ * evaluate the request as a move of an existing order to other seats, and not as a new order.
  *
  * If `score` is a built-in ranking (best_order.c), the blocks of each tier are tried in that order.
  * If it is a function, up to BEST_CANDIDATES_MAX blocks in total are scored, and each tier is tried
@@ -222,6 +222,7 @@ static void read_tries(struct search *s, lua_Integer tries)
     if (tries < 1 || tries > BEST_CANDIDATES_MAX) {
         luaL_error(s->L, "tx:best: tries must be between 1 and %d", BEST_CANDIDATES_MAX);
     }
+    s->has_tries = true;
     s->tries_max = (unsigned)tries;
     s->seats_checked_max = s->tries_max * BEST_SEATS_PER_TRY;
 }
@@ -519,6 +520,9 @@ int tx_best(lua_State *L)
     if (!done && s.accessible_seen) {
         s.use_accessible = true;
         (void)best_search(&s, orphans);
+    }
+    if (!s.found && s.limit_reached && !s.has_tries) {
+        best_sample_rows(&s, orphans);
     }
     if (s.found) {
         best_push_block(&s);

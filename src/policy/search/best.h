@@ -51,6 +51,8 @@ struct search {
     uint32_t *block; /* The current candidate's `count` seat numbers. */
     bool found;
     bool limit_reached;
+    bool has_tries;          /* The caller gave `tries`. */
+    bool is_sampling;        /* See best_sample_rows(). */
     int block_rejections;    /* Stack index of {rule name = number of blocks rejected}. */
     int seat_rejections;     /* Stack index of {rule name = number of seats rejected}. */
     int denial;              /* Stack index of the error from the first block that was rejected. */
@@ -104,6 +106,9 @@ void best_count_rejected_seat(const struct search *s);
  * determines whether the block may leave isolated free seats: 1 allows them, 0 forbids them, and -1
  * avoids them if possible. */
 bool best_search(struct search *s, int orphans);
+/* Continues a search that has used up its tries, with one block in each category of each row. Rules
+ * and prices tend to exclude whole rows and categories, which can have any number of blocks. */
+void best_sample_rows(struct search *s, int orphans);
 /* Returns the number of a seat's table, or -1. */
 int32_t best_table_of(const struct chart *c, uint32_t seat);
 /* Returns the key of struct best_block that ranks by a table's size, and then by `rank`. */

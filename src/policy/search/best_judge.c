@@ -13,6 +13,8 @@
  * six people of three types. The search does so only within this share of the request's budget. */
 #define SEATINGS_MAX         120
 #define SEATINGS_PERCENT     30
+/* best_sample_rows() stops when this share of the request's budget has been used. */
+#define SAMPLES_PERCENT      50
 
 /* Pushes and returns a list of the seats in s->block, the block that the search is trying. Each
  * seat is listed once for each requested event. [-0, +1] */
@@ -313,8 +315,35 @@ static bool gives_up(struct search *s)
     return true;
 }
 
+/* Like best_try(), but a rejection rules out the seats in the same row and category. */
+static bool try_sample(struct search *s)
+{
+    for (uint32_t i = 0; i < s->count; i++) {
+        if (!(s->seat[s->block[i]] & SEAT_OK)) {
+            return false; /* A ranking has listed this block before it was ruled out. */
+        }
+    }
+    if (sandbox_used(sandbox_of(s->L)) >= SAMPLES_PERCENT) {
+        return true;
+    }
+    struct chart_row row = chart_row(s->chart, chart_seat_row(s->chart, s->block[0]));
+    uint32_t category = chart_seat_category(s->chart, s->block[0]);
+    s->tried++;
+    sandbox_charge(s->L, 16 + row.count / 8);
+    s->found = evaluate_block(s);
+    for (uint32_t i = row.first; i < row.first + row.count; i++) {
+        if (chart_seat_category(s->chart, i) == category) {
+            s->seat[i] &= (uint8_t)~SEAT_OK;
+        }
+    }
+    return s->found;
+}
+
 bool best_try(struct search *s)
 {
+    if (s->is_sampling) {
+        return try_sample(s);
+    }
     if (s->tried >= s->tries_max || gives_up(s)) {
         s->limit_reached = true;
         return true;

@@ -341,6 +341,12 @@ static uint32_t fill_row(struct search *s, const struct chart_row *row, uint32_t
 static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
 {
     uint32_t rows = chart_rows(s->chart);
+    /* The rows in useless[n] have no seats for the rest of the party once n people are seated.
+     * Without this, each start row could scan all rows behind it. */
+    struct {
+        uint32_t first, end;
+    } useless[ORDER_SEATS_MAX];
+    memset(useless, 0, s->count * sizeof *useless);
     for (uint32_t start_row = 0; s->count >= 4 && start_row < rows; start_row++) {
         uint32_t section = chart_row(s->chart, start_row).section, seated = 0;
         for (uint32_t r = start_row; r < rows && seated < s->count; r++) {
@@ -348,10 +354,19 @@ static bool try_parts(struct search *s, bool across_sections, bool avoid_single)
             if (row.section != section && !across_sections) {
                 break;
             }
+            uint32_t before = seated;
+            if (r >= useless[before].first && r < useless[before].end) {
+                r = useless[before].end - 1;
+                continue;
+            }
             sandbox_charge(s->L, row.count / 8 + 1);
             seated = fill_row(s, &row, seated, avoid_single);
-            if (r == start_row && seated == 0) {
+            if (seated == 0) {
                 break; /* No seats were chosen in `start_row`, so start from the next row. */
+            }
+            if (seated == before) {
+                useless[before].first = useless[before].end == r ? useless[before].first : r;
+                useless[before].end = r + 1;
             }
         }
         if (seated == s->count && best_try(s)) {
@@ -389,19 +404,31 @@ static bool try_with_singles(struct search *s)
     return try_blocks(s, SINGLES_AT_ENDS) || try_blocks(s, SINGLES_INSIDE);
 }
 
+/* Searches the tiers in which the party sits side by side. Returns true if the search is over. */
+static bool try_all_blocks(struct search *s, int orphans)
+{
+    if (orphans == 1) {
+        return best_finish_tier(s, try_blocks(s, SINGLES_EITHER));
+    }
+    /* First try the seats that leave no single. If `orphans` is -1, then try the others. */
+    return best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
+           (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
+}
+
 bool best_search(struct search *s, int orphans)
 {
     /* Each best_finish_tier() call ends one stage of the search. Later stages accept worse seats,
      * and the last ones split the party into groups. A "single" is an isolated free seat. */
-    bool done;
     s->avoids_singles = orphans == -1;
-    if (orphans == 1) {
-        done = best_finish_tier(s, try_blocks(s, SINGLES_EITHER));
-    } else {
-        /* First try the seats that leave no single. If `orphans` is -1, then try the others. */
-        done = best_finish_tier(s, try_blocks(s, SINGLES_NEVER)) ||
-               (orphans != 0 && best_finish_tier(s, try_with_singles(s)));
-    }
-    done = done || best_search_tables(s, orphans);
+    bool done = try_all_blocks(s, orphans) || best_search_tables(s, orphans);
     return done || (s->split && (try_all_parts(s, orphans) || best_split_over_tables(s, orphans)));
+}
+
+void best_sample_rows(struct search *s, int orphans)
+{
+    s->is_sampling = true;
+    s->score = s->scored = 0;
+    if (!try_all_blocks(s, orphans) && s->split) {
+        (void)try_all_parts(s, orphans);
+    }
 }

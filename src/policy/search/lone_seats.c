@@ -181,6 +181,17 @@ static double measure_distance(double x, double y, double other_x, double other_
     return hypot(other_x - x, other_y - y) + magnitude * (double)FLT_EPSILON;
 }
 
+/* Returns false if all seats of row `r` are more than `distance` from the point. */
+static bool is_row_in_reach(const struct chart *c, uint32_t r, double x, double y, double distance)
+{
+    if (!chart_has_xy(c)) {
+        return fabs((double)r + 1 - y) <= distance; /* As in seat_coordinates(). */
+    }
+    struct chart_bounds box = chart_row_bounds(c, r);
+    return (double)box.x_min - x <= distance && x - (double)box.x_max <= distance &&
+           (double)box.y_min - y <= distance && y - (double)box.y_max <= distance;
+}
+
 int tx_within(lua_State *L)
 {
     uint32_t event, seat;
@@ -190,30 +201,37 @@ int tx_within(lua_State *L)
     bool same_row = lua_toboolean(L, 4);
     const struct event *ev = vm_event(L, event);
     const struct store *s = vm_store(L);
-    struct chart_row row = chart_row(ev->chart, chart_seat_row(ev->chart, seat));
-    uint32_t first = same_row ? row.first : 0;
-    uint32_t end = same_row ? row.first + row.count : chart_seats(ev->chart);
+    uint32_t first_row = same_row ? chart_seat_row(ev->chart, seat) : 0;
+    uint32_t end_row = same_row ? first_row + 1 : chart_rows(ev->chart);
+    uint64_t visited = end_row - first_row;
     double x, y;
     seat_coordinates(ev->chart, seat, &x, &y);
-    sandbox_charge(L, (end - first) / 8 + 1);
     lua_newtable(L);
-    for (uint32_t i = first; i < end; i++) {
-        enum seat_status status = store_seat(s, ev, i);
-        if (i == seat || (status != SEAT_HELD && status != SEAT_BOOKED)) {
+    for (uint32_t r = first_row; r < end_row; r++) {
+        if (!same_row && !is_row_in_reach(ev->chart, r, x, y, distance)) {
             continue;
         }
-        /* With `same_row`, the distance is the difference between the seat numbers. Otherwise it is
-         * measured between the seats' coordinates on the chart. */
-        double seat_distance = i > seat ? (double)(i - seat) : (double)(seat - i);
-        if (!same_row) {
-            double other_x, other_y;
-            seat_coordinates(ev->chart, i, &other_x, &other_y);
-            seat_distance = measure_distance(x, y, other_x, other_y);
-        }
-        if (seat_distance < distance) {
-            object_push_seat(L, event, i);
-            lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+        struct chart_row row = chart_row(ev->chart, r);
+        visited += row.count;
+        for (uint32_t i = row.first; i < row.first + row.count; i++) {
+            enum seat_status status = store_seat(s, ev, i);
+            if (i == seat || (status != SEAT_HELD && status != SEAT_BOOKED)) {
+                continue;
+            }
+            /* With `same_row`, the distance is the difference between the seat numbers. Otherwise
+             * it is measured between the seats' coordinates on the chart. */
+            double seat_distance = i > seat ? (double)(i - seat) : (double)(seat - i);
+            if (!same_row) {
+                double other_x, other_y;
+                seat_coordinates(ev->chart, i, &other_x, &other_y);
+                seat_distance = measure_distance(x, y, other_x, other_y);
+            }
+            if (seat_distance < distance) {
+                object_push_seat(L, event, i);
+                lua_rawseti(L, -2, (lua_Integer)lua_rawlen(L, -2) + 1);
+            }
         }
     }
+    sandbox_charge(L, visited / 8 + 1);
     return 1;
 }

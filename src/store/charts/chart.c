@@ -97,6 +97,12 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat)
 
 bool chart_has_xy(const struct chart *c) { return c->xs != NULL; }
 
+struct chart_bounds chart_row_bounds(const struct chart *c, uint32_t row)
+{
+    ASSERT(row < c->rows_count && c->row_bounds != NULL);
+    return c->row_bounds[row];
+}
+
 void chart_seat(const struct chart *c, uint32_t seat, struct chart_seat *out)
 {
     ASSERT(seat < c->seats);
@@ -164,6 +170,7 @@ void chart_free(struct chart *c)
     mem_free(c->by_alias.slots);
     mem_free(c->by_area.slots);
     mem_free(c->row_marks);
+    mem_free(c->row_bounds);
     mem_free(c->rows);
     mem_free(c->sections);
     mem_free(c->categories);
@@ -365,6 +372,26 @@ static int check_names(struct chart *c, struct error *e)
     return 0;
 }
 
+static int measure_rows(struct chart *c, struct error *e)
+{
+    c->row_bounds = counted_alloc(c, sizeof *c->row_bounds * (c->rows_count + 1));
+    if (c->row_bounds == NULL) {
+        return error_set(e, ERR_NOMEM, "chart: out of memory");
+    }
+    for (uint32_t r = 0; r < c->rows_count; r++) {
+        struct chart_bounds box = { INFINITY, -INFINITY, INFINITY, -INFINITY };
+        for (uint32_t i = c->rows[r].first; i < c->rows[r].first + c->rows[r].count; i++) {
+            float x = f32_at(c->xs, i), y = f32_at(c->ys, i);
+            box =
+                (struct chart_bounds){ x < box.x_min ? x : box.x_min, x > box.x_max ? x : box.x_max,
+                                       y < box.y_min ? y : box.y_min,
+                                       y > box.y_max ? y : box.y_max };
+        }
+        c->row_bounds[r] = box;
+    }
+    return 0;
+}
+
 /* Validates the seats' attributes and the category names, and builds the index from seat numbers to
  * rows. */
 static int check_seats(struct chart *c, struct error *e)
@@ -398,7 +425,7 @@ static int check_seats(struct chart *c, struct error *e)
         }
         c->row_marks[i / NAMES_STEP] = row;
     }
-    return 0;
+    return c->xs != NULL ? measure_rows(c, e) : 0;
 }
 
 static int read_areas(struct chart *c, struct reader *r, struct error *e)

@@ -37,6 +37,11 @@ struct chart_row {
     uint32_t first, count; /* The row's first seat, and its number of seats. */
 };
 
+/* A rectangle in the chart's coordinates. */
+struct chart_bounds {
+    float x_min, x_max, y_min, y_max;
+};
+
 struct chart_area {
     struct span name; /* Unique among the chart's seats and areas. */
     uint32_t category, capacity;
@@ -65,6 +70,8 @@ uint8_t chart_seat_flags(const struct chart *c, uint32_t seat);
 /* Returns true if the chart has seat coordinates. In that case every seat's coordinates are valid,
  * including (0, 0). */
 bool chart_has_xy(const struct chart *c);
+/* Returns the smallest rectangle around a row's seats. The chart must have coordinates. */
+struct chart_bounds chart_row_bounds(const struct chart *c, uint32_t row);
 /* Returns the number of the seat with this label or alias, or -1. If no label matches exactly, a
  * case-insensitive match is accepted, provided that there is only one. */
 int64_t chart_find(const struct chart *c, struct span label);

@@ -62,6 +62,7 @@ struct chart {
     struct chart_index by_label, by_alias, by_area;
     uint32_t *row_marks; /* Row numbers of seats 0, 16, 32, and so on. */
     struct chart_row_entry *rows;
+    struct chart_bounds *row_bounds; /* NULL if the chart has no coordinates. */
     struct span *sections, *categories, *tables;
     struct chart_area *areas;
     uint64_t bytes;
