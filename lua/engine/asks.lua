@@ -188,6 +188,22 @@ function M.for_event(ask, event)
     return setmetatable(copy, ask_meta)
 end
 
+local COPIED = { "seats", "all", "gains", "leaves", "events", "codes", "answers" }
+
+--- Returns a copy of a request, in which a rule can change fields and lists without affecting the original.
+function M.copy(ask)
+    local copy = {}
+    for key, value in any_next, ask do copy[key] = value end
+    for _, name in ipairs(COPIED) do
+        if copy[name] then
+            local own = {}
+            for key, value in any_next, copy[name] do own[key] = value end
+            copy[name] = own
+        end
+    end
+    return setmetatable(copy, ask_meta)
+end
+
 --- Returns whether a request has places at several events. One whose seats are all at `ask.event` may still give up
 --- seats at another.
 function M.spans_events(ask)

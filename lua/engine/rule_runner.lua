@@ -256,10 +256,11 @@ end
 -- The percentage of a request's budget that one call of an observing rule may use, and at which all of them end.
 local OBSERVER_PERCENT, OBSERVERS_END_PERCENT = 5, 50
 
---- Like `evaluate`, but an error or an endless loop is a result too, because an observing rule must stop no sale.
+--- Like `evaluate`, but an error or an endless loop is a result too, and the rule gets a copy of the request, because
+--- an observing rule must neither stop nor change a sale.
 local function evaluate_safely(tx, ask, rule)
-    local ok, result = M.limited_call(math.min(tx:used() + OBSERVER_PERCENT, OBSERVERS_END_PERCENT), evaluate, tx, ask,
-        rule)
+    local ok, result = M.limited_call(math.min(tx:used() + OBSERVER_PERCENT, OBSERVERS_END_PERCENT), evaluate, tx,
+        asks.copy(ask), rule)
     if ok then return result end
     return { code = "INTERNAL", message = tostring(type(result) == "table" and result.message or result) }
 end

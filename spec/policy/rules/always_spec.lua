@@ -242,6 +242,19 @@ describe("a rule that observes", function()
         assert.matches('usher_rule_observed_errors_total{rule="new/typo"} 1\n', house:grants "observed-metrics".text)
     end)
 
+    it("changes nothing by writing to its request", function()
+        local house = test.house { rows = { "A: ...." }, policy = [[return policy {
+            rules = { rule { name = "codes", check = function(_, ask) return not ask.codes.BANNED end },
+                rule { name = "slip", observe = true, check = function(_, ask)
+                    ask.codes.VIP, ask.customer = true, "vip"
+                    return table.remove(ask.seats) and table.remove(ask.all, 1) or true
+                end } },
+            price = function(_, ask)
+                return (ask.codes.VIP or ask.customer == "vip" or #ask.seats < 2) and 1 or 1000
+            end }]] }
+        assert.equal(2000, house:grants "book 1 ann A1 A2".price)
+    end)
+
     it("stops no sale with an endless loop", function()
         local greedy = [[rule { name = "greedy", on = "always", observe = true,
             check = function() while true do pcall(error) end end }]]
