@@ -29,9 +29,4 @@ M.SPECIAL = {
 ---@return PaymentMethod
 function M.of(name) return M.SPECIAL[name] or M.ORDINARY end
 
---- Returns the name with which a method is recorded, as payment_method_recorded() does.
----@param name? string
----@return string?
-function M.recorded(name) return name and name:lower() == "cash" and "cash" or name end
-
 return M

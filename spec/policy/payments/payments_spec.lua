@@ -285,4 +285,17 @@ describe("the name of a method", function()
         assert.equal("payment 1000 cash", movements(h, second))
         assert.equal("payment 500 cash, payment 700 Cheque", movements(h, third))
     end)
+
+    it("may differ in case when a payment or refund is repeated", function()
+        local h = house()
+        local unpaid, held = h:grants "book 1 ann A1..A2 --unpaid".order, h:grants "hold 1 bob A3".order
+        for _, method in ipairs { "card", "Card" } do
+            h:grants(("pay %s 500 --method %s --reference r1"):format(unpaid, method))
+            h:grants(("confirm %s --method %s --reference r2"):format(held, method))
+            h:grants(("refund %s 100 --method %s --reference r3"):format(held, method))
+            h:grants(("book 1 cy A4 --method %s --reference r4"):format(method))
+        end
+        assert.equal("payment 500 card", movements(h, unpaid))
+        assert.equal("payment 1000 card, refund 100 card", movements(h, held))
+    end)
 end)

@@ -120,9 +120,8 @@ local function check_repeated_payment(tx, order, req)
     -- Accept the request for a fully paid order, provided that the order was free or the request has no reference.
     -- In all other cases, the order's ledger must already have a payment with this method and reference.
     if order.balance == 0 and (order.price == 0 or not req.reference) then return end
-    local recorded = require("base.payment_methods").recorded
     for _, entry in ipairs(req.reference and tx:ledger(order) or {}) do
-        if recorded(entry.method) == recorded(req.method) and entry.reference == req.reference then return end
+        if (entry.method or ""):lower() == req.method:lower() and entry.reference == req.reference then return end
     end
     deny { code = "CONFLICT", reason = "already_booked",
         message = "the order is already booked, so this payment was not recorded",

@@ -117,8 +117,8 @@ static enum ledger_kind kind_by(struct span method, enum ledger_kind kind)
 
 /* Detects a repeated payment or refund. Returns the serial number of the order's newest ledger
  * entry that has this `kind` and the request's reference, or 0 if there is none. If the request
- * gives a payment method, that must match too. For a payment that was transferred from another
- * order, it returns the serial number of the original payment. */
+ * gives a payment method, that must match too, apart from case. For a payment that was transferred
+ * from another order, it returns the serial number of the original payment. */
 static uint32_t find_reference(lua_State *L, const struct money_request *r, enum ledger_kind kind)
 {
     struct ledger_entry entry;
@@ -129,7 +129,7 @@ static uint32_t find_reference(lua_State *L, const struct money_request *r, enum
         bool kind_matches = entry.kind == kind || entry.kind == kind_by(entry.method, kind) ||
                             (kind == LEDGER_PAYMENT && entry.kind == LEDGER_TRANSFER_IN);
         if (kind_matches && span_eq(entry.reference, r->reference) &&
-            (r->method.len == 0 || span_eq(payment_method_recorded(entry.method), r->method))) {
+            (r->method.len == 0 || text_ieq(entry.method, r->method))) {
             return kind == LEDGER_PAYMENT ? entry.payment : serial;
         }
     }
