@@ -97,6 +97,12 @@ describe("the HTTP server", function()
         assert.equal(2, #best("dry_run=1&count=2", {}).seats)
         assert.equal(1, #best("dry_run=1&count=2", { count = 1, dry_run = true }).seats)
         assert.equal("BADARG", best("dry_run=maybe", { count = 1 }).code)
+        for query, meant in pairs { ["dryRun=true"] = "dry-run", dryrun = "dry-run", DRY_RUN = "dry-run",
+            ["ticket=1%3Dchild"] = "tickets" } do
+            local problem = best(query, { count = 1 })
+            assert.same({ "BADARG", ("did you mean '%s'?"):format(meant) }, { problem.code, problem.hint })
+        end
+        assert.is_true(best("dryRun=true&event=2&utm_source=x", { count = 1, dry_run = true }).dry_run)
         local part = { command = "best", arguments = { events = "1", customer = "query", count = 1 } }
         assert.is_true(select(2, web:post(1, "/v1/batch?dry_run=true", { part }))[1].answer.dry_run)
         assert.same({}, c:must(1, "orders", "--customer", "query"))

@@ -2,6 +2,7 @@
  * written in the order of the command's definition: options, then positional arguments. */
 #include "net/http/reading/named_arguments.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -457,6 +458,49 @@ struct span query_next(struct span *query)
     return pair;
 }
 
+/* Returns the next letter of a name in lower case, and skips - and _. At the end, and for a final
+ * "s", it returns -1. */
+static int next_letter(struct span name, size_t *at)
+{
+    while (*at < name.len && (name.data[*at] == '-' || name.data[*at] == '_')) {
+        ++*at;
+    }
+    int letter = *at < name.len ? tolower((unsigned char)name.data[(*at)++]) : -1;
+    return letter == 's' && *at == name.len ? -1 : letter;
+}
+
+/* Returns whether two names differ at most in case, separators and a plural ending. */
+static bool is_same_word(struct span a, struct span b)
+{
+    for (size_t i = 0, j = 0;;) {
+        int letter = next_letter(a, &i);
+        if (letter != next_letter(b, &j)) {
+            return false;
+        }
+        if (letter < 0) {
+            return true;
+        }
+    }
+}
+
+/* Rejects a parameter of the `added_query` that is another spelling of an argument which the
+ * request lacks. Ignoring `dryRun` or `seat` would make a write do more than was asked. */
+static int check_spelling(struct collector *g, size_t earlier, struct span name)
+{
+    const struct command_def *c = g->command;
+    for (size_t i = 0; i < c->args_count + COMMON_COUNT; i++) {
+        const struct arg_def *def =
+            i < c->args_count ? &c->args[i] : &common_options[i - c->args_count];
+        if (is_same_word(name, span_of(def->name)) && !is_among_first(g, earlier, def)) {
+            (void)error_set(g->e, ERR_BADARG, "%s has no argument '%.*s'", c->name,
+                            TRUNCATED(name));
+            error_hint(g->e, "did you mean '%s'?", def->name);
+            return ERR_BADARG;
+        }
+    }
+    return 0;
+}
+
 /* Collects the parameters of a query. `is_added` says that it is the `added_query`. */
 static int collect_query(struct collector *g, struct span query, bool is_added, struct buf *scratch)
 {
@@ -468,8 +512,9 @@ static int collect_query(struct collector *g, struct span query, bool is_added, 
             return error_set(g->e, ERR_NOMEM, "out of memory");
         }
         const struct arg_def *def = find_argument(g->command, name);
-        bool is_ignored = is_added && (def == NULL || is_among_first(g, earlier, def));
-        if (pair.len > 0 && !is_ignored) {
+        if (is_added && def == NULL) {
+            rc = check_spelling(g, earlier, name);
+        } else if (pair.len > 0 && !(is_added && is_among_first(g, earlier, def))) {
             rc = collect_parameter(g, name, value);
         }
     }

@@ -15,8 +15,9 @@ struct named_arguments {
     struct span query;   /* For example "after=7&full". */
     struct span json;    /* A JSON object. */
     struct span request; /* The request ID. */
-    /* The query of a request that has a body. It adds the arguments that the other parts lack. Any
-     * other parameter is ignored, because clients and proxies may add their own. */
+    /* The query of a request that has a body. It adds the arguments that the other parts lack.
+     * Another spelling of such an argument is an error. Any other parameter is ignored, because
+     * clients and proxies may add their own. */
     struct span added_query;
     /* A guest's customer ID, or NULL for other clients. The command's `guest` declaration then says
      * which names are allowed, and which arguments receive this ID and the contact details. */
