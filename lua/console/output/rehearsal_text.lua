@@ -102,8 +102,8 @@ end
 
 local function gap(report, kind)
     if report.not_rebuilt == 0 then return nil end
-    return counted(report.not_rebuilt, "request") .. " could not be replayed, as after a random choice or under an "
-        .. "earlier policy, so the rehearsal says nothing about how this " .. kind .. " treats them"
+    return counted(report.not_rebuilt, "request") .. " could not be replayed, so the rehearsal says nothing about "
+        .. "how this " .. kind .. " treats them"
 end
 
 --- Returns the response of `policy rehearse` or `plugin rehearse` in sentences.
