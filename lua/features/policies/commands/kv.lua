@@ -82,11 +82,12 @@ return {
         summary = "Store or delete a value in the policy's key-value store",
         example = [[set presale '{"codes":["FAN"]}']],
         description = [[Stores a value that the policy can read with `tx:get`, so that settings can change without a
-            deployment. Without a value, or with `null`, it deletes the key.]],
+            deployment. Without a value, or with `null`, it deletes the key. The value is a Lua value, so
+            a `null` inside it counts as absent.]],
         args = {
             { "key", "string", means = "key", help = "the key, up to 512 bytes" },
             { "value", "string", means = "any", optional = true,
-                help = "JSON, or plain text that is stored as a string" },
+                help = "JSON, or plain text that is stored as a string, up to 64 KiB" },
         },
         errors = { BADARG = "The key is invalid, or the value is malformed JSON." },
         run = set,
