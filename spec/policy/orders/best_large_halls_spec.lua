@@ -42,7 +42,8 @@ describe("behind more than 1,000 rejected blocks", function()
         local h = house_with([[rules = { rule { name = "never", check = function() return false end } },
             commands = { command { name = "tried", args = { { "event", "event" }, { "tries", "int", optional = true } },
                 run = function(tx, req)
-                    return select(3, tx:best { event = req.event, customer = "ann", count = 2, tries = req.tries }).tried
+                    local search = { event = req.event, customer = "ann", count = 2, tries = req.tries }
+                    return select(3, tx:best(search)).tried
                 end } }]], ROWS)
         assert.equal(1000 + #ROWS, h:grants "tried big")
         assert.equal(1000, h:grants "tried big 1000")
@@ -59,4 +60,26 @@ end)
 it("splits a party when thousands of rows cannot seat its last two without leaving a single seat", function()
     local h = house_with("", rows_of(5000, 3))
     assert.equal(8, #h:grants "best big ann 8 --split".seats)
+end)
+
+it("tx:within finds the same seats as their coordinates, in rows of any direction", function()
+    math.randomseed(7)
+    local rows, points = {}, {}
+    for r = 1, 12 do
+        local x, y, dx, dy = math.random(20), math.random(20), math.random(-1, 1), math.random(1, 2)
+        rows[r] = { name = "R" .. r, seats = {} }
+        for i = 1, 8 do
+            rows[r].seats[i] = { label = ("R%dx%d"):format(r, i), x = x + i * dx, y = y + i * dy }
+            points[#points + 1] = rows[r].seats[i]
+        end
+    end
+    local h = house_with([[commands = { command { name = "count-near",
+        args = { { "event", "event" }, { "at", "string" } },
+        run = function(tx, req) return #tx:within(req.event:seat(req.at), 3.5) end } }]], { rows = rows })
+    for r = 1, #rows do h:grants(("book big ann R%dx1..R%dx8"):format(r, r)) end
+    for _, a in ipairs(points) do
+        local count = -1
+        for _, b in ipairs(points) do count = count + ((a.x - b.x) ^ 2 + (a.y - b.y) ^ 2 < 3.5 ^ 2 and 1 or 0) end
+        assert.equal(count, h:grants("count-near big " .. a.label), a.label)
+    end
 end)
