@@ -188,21 +188,21 @@ function M.for_event(ask, event)
     return setmetatable(copy, ask_meta)
 end
 
-local COPIED = { "seats", "all", "gains", "leaves", "events", "codes", "answers" }
-
---- Returns a copy of a request, in which a rule can change fields and lists without affecting the original.
-function M.copy(ask)
+--- Copies a table and the plain tables in it. Objects, such as places and events, keep their identity.
+local function copy_data(data, copies)
     local copy = {}
-    for key, value in any_next, ask do copy[key] = value end
-    for _, name in ipairs(COPIED) do
-        if copy[name] then
-            local own = {}
-            for key, value in any_next, copy[name] do own[key] = value end
-            copy[name] = own
-        end
+    copies[data] = copy
+    for key, value in any_next, data do
+        local is_plain = type(value) == "table" and not getmetatable(value)
+        copy[key] = copies[value] or is_plain and copy_data(value, copies) or value
     end
-    return setmetatable(copy, ask_meta)
+    return copy
 end
+
+--- Returns a copy of a request, whose data a rule can change without affecting the original.
+---@param ask Ask
+---@return Ask
+function M.copy(ask) return setmetatable(copy_data(ask, {}), ask_meta) end
 
 --- Returns whether a request has places at several events. One whose seats are all at `ask.event` may still give up
 --- seats at another.

@@ -255,6 +255,20 @@ describe("a rule that observes", function()
         assert.equal(2000, house:grants "book 1 ann A1 A2".price)
     end)
 
+    it("changes nothing by writing to a ticket's answers that another rule has read", function()
+        local house = test.house { rows = { "A: ...." }, policy = [[return policy {
+            questions = { { "bicycle", "bool", label = "With a bicycle", per = "ticket", default = true } },
+            rules = { rule { name = "reads", check = function(_, ask)
+                    return ask:ticket_answers(ask.seats[1])[1].bicycle
+                end },
+                rule { name = "slip", observe = true, check = function(_, ask)
+                    ask:ticket_answers(ask.seats[1])[1].bicycle = false
+                    return true
+                end } },
+            price = function(_, ask, place) return ask:ticket_answers(place)[1].bicycle and 1900 or 1000 end }]] }
+        assert.equal(1900, house:grants "book 1 ann A1".price)
+    end)
+
     it("stops no sale with an endless loop", function()
         local greedy = [[rule { name = "greedy", on = "always", observe = true,
             check = function() while true do pcall(error) end end }]]
