@@ -80,7 +80,8 @@ M.without_holds = nil
 ---@type fun(order: Order, f: fun(trace?: table[]): any): any
 M.without_order = nil
 
---- Like `pcall`, but the call also fails once the request has used a percentage of its budget. The VM sets this field.
+--- Like `pcall`, but the call also fails once the request has used a percentage of its budget, and has its own
+--- `tx.user`. The VM sets this field.
 ---@type fun(percent: integer, f: function, ...: any): boolean, any
 M.limited_call = nil
 

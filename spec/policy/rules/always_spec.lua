@@ -269,6 +269,22 @@ describe("a rule that observes", function()
         assert.equal(1900, house:grants "book 1 ann A1".price)
     end)
 
+    for _, user in ipairs { "ask.user", "tx.user" } do
+        for _, first in ipairs { "true", "not ask.user.roles.banned" } do
+            it(("changes nothing by writing to %s, after a rule that returns `%s`"):format(user, first), function()
+                local house = test.house { rows = { "A: ...." }, policy = ([[return policy {
+                    rules = { rule { name = "first", check = function(_, ask) return %s end },
+                        rule { name = "slip", observe = true, check = function(tx, ask)
+                            %s.roles.member = true
+                            return true
+                        end } },
+                    price = function(tx, ask) return (ask.user.roles.member or tx.user.roles.member) and 1 or 1000 end
+                }]]):format(first, user) }
+                assert.equal(1000, house:grants "book 1 ann A1".price)
+            end)
+        end
+    end
+
     it("stops no sale with an endless loop", function()
         local greedy = [[rule { name = "greedy", on = "always", observe = true,
             check = function() while true do pcall(error) end end }]]

@@ -93,14 +93,23 @@ static int protected_call(lua_State *L)
 }
 
 /* limited_call(percent, f, ...) works like pcall, but f also fails once the request has used that
- * percentage of its budget. */
+ * percentage of its budget. f gets its own tx.user, because it runs rules that must not affect the
+ * request. */
 static int limited_call(lua_State *L)
 {
     lua_Integer percent = luaL_checkinteger(L, 1);
     luaL_argcheck(L, percent > 0 && percent < 100, 1, "a percentage expected");
     luaL_checktype(L, 2, LUA_TFUNCTION);
+    struct user_table *user = &vm_of(L)->user_table;
+    uint64_t user_epoch = user->epoch;
+    lua_rawgeti(L, LUA_REGISTRYINDEX, user->ref);
+    lua_replace(L, 1); /* The caller's tx.user waits in the slot of `percent`. */
+    user->epoch = 0;
     bool ok = sandbox_pcall(L, lua_gettop(L) - 2, (unsigned)percent) == LUA_OK;
     luaL_checkstack(L, 1, NULL);
+    lua_pushvalue(L, 1);
+    lua_rawseti(L, LUA_REGISTRYINDEX, user->ref);
+    user->epoch = user_epoch;
     lua_pushboolean(L, ok);
     lua_replace(L, 1);
     return lua_gettop(L);
