@@ -1,6 +1,6 @@
 # Builds Usher. Each module is a static library that links only the modules below it.
 cmake_minimum_required(VERSION 4.4)
-project(usher VERSION 0.9.0 LANGUAGES C)
+project(usher VERSION 0.10.0 LANGUAGES C)
 
 # The arm64 cross compiler (GCC 12) and clang 14 lack C23's new keywords, so the source avoids those.
 # The installed headers stay valid C11 for the programs that include them.

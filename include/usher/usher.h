@@ -52,7 +52,7 @@ struct usher_options {
 };
 
 /* The version of this header. usher_version() returns the version of the library. */
-#define USHER_VERSION "0.9.0"
+#define USHER_VERSION "0.10.0"
 const char *usher_version(void);
 
 /* Creates a node and reads its configuration, without opening its port or data directory. On

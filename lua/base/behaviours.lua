@@ -69,34 +69,14 @@ M.ALL = {
         .. "[another text or other input](runs.md#corrections) only after `--yes`." },
 }
 
-local KNOWN = { ["0.4"] = 4, ["0.5"] = 5, ["0.6"] = 6, ["0.7"] = 7, ["0.8"] = 8, ["0.9"] = 9 }
+local is_known = {}
+for _, row in ipairs(M.ALL) do is_known[row[1]] = true end
 
-local first = {}
-for _, row in ipairs(M.ALL) do first[row[1]] = KNOWN[row[2]] end
-
-local function ordinal(version)
-    local major, minor = tostring(version):match "^(%d+)%.(%d+)$"
-    return major and tonumber(major) * 1000 + tonumber(minor) or 0
-end
-
---- Tells whether code that declares this version, or none, has a behaviour.
----@param declared string|false|nil
+--- All code has every behaviour.
 ---@param name string
 ---@return boolean
-function M.has(declared, name)
-    local least = first[name] or error("there is no behaviour " .. name, 2)
-    if not declared then return false end
-    return (KNOWN[declared] or ordinal(declared)) >= least
-end
+function M.has(_, name) return is_known[name] or error("there is no behaviour " .. name, 2) end
 
---- Returns the end of an error message if this version cannot run code that declares `version`, and otherwise nil.
----@param version any
----@param what "policy"|"plugin"|"script"
----@return string?
-function M.problem(version, what)
-    if KNOWN[version] then return nil end
-    return ('"%s": this Usher knows versions up to "0.9", so declare that, or upgrade Usher if the %s needs more')
-        :format(version, what)
-end
+M.problem = require("base.release").problem
 
 return M

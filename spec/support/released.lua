@@ -27,6 +27,7 @@ local releases = {
     { version = "0.6.0", commit = "6d1ce1aa", feature_level = 6 },
     { version = "0.7.0", commit = "e7d63ece", feature_level = 7 },
     { version = "0.8.0", commit = "388dfb91", feature_level = 8 },
+    { version = "0.9.0", commit = "0785d595", feature_level = 9 },
 }
 
 releases.previous = releases[#releases]

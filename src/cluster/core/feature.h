@@ -7,7 +7,7 @@
  * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
  * Level 4 (version 0.4.0) adds EFFECT_ORDER_PUT, EFFECT_RETIRE, the order field
  * `cancelled_tickets`, and records in the key-value data that only a 0.4.0 leader maintains.
- * Levels 5 (version 0.5.0) to 9 (version 0.9.0) add the effects and records that
+ * Levels 5 (version 0.5.0) to 10 (version 0.10.0) add the effects and records that
  * storage-formats.md marks with them.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
@@ -21,10 +21,10 @@
 
 #include <stdint.h>
 
-#define FEATURE_LEVEL     9
+#define FEATURE_LEVEL     10
 /* The oldest release that a member may run, and its level. */
-#define OLDEST_PEER       "0.5.0"
-#define FEATURE_LEVEL_MIN 5
+#define OLDEST_PEER       "0.9.0"
+#define FEATURE_LEVEL_MIN 9
 
 struct cluster;
 
