@@ -175,6 +175,25 @@ function M.upgraded(release, name, options, scene)
     end)
 end
 
+--- Asserts that `new` has every field of `old`, and that lists have the same length. Log indices may differ.
+---@param path string Names the value in a failure.
+function M.assert_kept(old, new, path)
+    if type(old) ~= "table" then return assert.equal(old, new, path) end
+    assert.is_table(new, path)
+    assert.equal(#old, #new, path)
+    for key, value in pairs(old) do
+        if key ~= "index" then M.assert_kept(value, new[key], path .. "." .. key) end
+    end
+end
+
+--- Returns what node 1 shows of an order: the order itself, its ledger, its bill and its tickets.
+---@param id string
+---@return { order: table, ledger: table[], bill?: table, tickets?: table }
+function M.show_order(c, id)
+    return { order = c:must(1, "order", id), ledger = c:must(1, "ledger", id), bill = c:json(1, "bill", id),
+        tickets = c:json(1, "tickets", id) }
+end
+
 --- Waits until the running nodes have this feature level, and have committed the migration of their orders.
 function M.wait_for_level(c, level)
     for i = 1, c.n do
