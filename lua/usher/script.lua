@@ -4,8 +4,7 @@ local M = {}
 
 local function journal(name)
     return require("node.scripts.runs.calls").journal()
-        or error(("script.%s works only in a client script, and in a scheduled job of code for version 0.8")
-            :format(name), 3)
+        or error(("script.%s works only in a client script, and in a scheduled job"):format(name), 3)
 end
 
 function M.units(name, items, key) return require "node.scripts.runs.units"(journal "units", name, items, key) end

@@ -22,7 +22,7 @@ enum gate {
 /* Returns whether prompts and pages must say that this node is a copy. `s` may be NULL. */
 bool scripts_is_copy(const struct scripts *s);
 
-/* Flags of cluster_vitals.policy_state. A live node, or one before version 0.8.0, has none. */
+/* Flags of cluster_vitals.policy_state. A live node has none. */
 #define MANDATE_WAITS     (1ull << 40) /* Payments or writes wait for a verdict. */
 #define MANDATE_UNSURE    (1ull << 41) /* Jobs do. */
 #define MANDATE_CONTESTED (1ull << 42)

@@ -1,6 +1,5 @@
---- Finds mistakes in a client script or a node script, without running it. If the script declares version 0.7 or later,
---- they are errors. What a correct script may also contain is only ever a warning.
-local behaviours = require "base.behaviours"
+--- Finds mistakes in a client script or a node script, without running it. They are errors, apart from what a
+--- correct script may also contain, which is only a warning.
 local expressions = require "checker.expressions"
 local internals = require "checker.internals"
 local library_loading = require "checker.scripts.library_loading"
@@ -40,7 +39,6 @@ local set_of = require("base.collections").set_of
 ---@field sets_globals? boolean Whether it sets globals through `_ENV` or `_G`.
 ---@field defined table<string, table> The jobs and commands of all scripts that are checked together.
 ---@field globals_of table<table, table<string, true>> The globals that each file reads.
----@field is_strict? boolean
 ---@field report fun(place: { line: integer, scope: Expression }, text: any, is_doubtful?: any, stops?: boolean)
 
 local checks = {}
@@ -58,10 +56,7 @@ local ADDS_COMMANDS = set_of "policy plugin scripts"
 local function note_registration(script, e)
     local name, flow = not script.flow.globals[e.of.name] and e.of.name, script.flow
     script.registrations[e] = (name == "command" or REGISTERS[name] and e.operands[2] ~= nil) or nil
-    if name == "usher" and not e.scope.scope and not script.is_module then
-        local declared = flow:constant(e.operands[1])
-        script.is_strict = not behaviours.problem(declared, "script") and behaviours.has(declared, "check_refuses")
-    elseif name == "command" and script.kind ~= "client" then
+    if name == "command" and script.kind ~= "client" then
         script.commands.expect(flow:constant(flow:member(e.operands[1], "name")))
         for _, alias in ipairs(flow:items(flow:member(e.operands[1], "aliases"))) do
             script.commands.expect(flow:constant(alias))
@@ -153,7 +148,7 @@ local function add_findings(findings, script)
         text = ("%s:%d: %s"):format(path, place.line, text):gsub("%c", "?")
         if seen[text] then return end
         seen[text] = n << 32 | place.line
-        found[#found + 1] = { text = text, is_error = script.is_strict and not (is_doubtful or is_unused) or false,
+        found[#found + 1] = { text = text, is_error = not (is_doubtful or is_unused),
             stops_loading = stops and not place.scope.scope or nil }
     end
     for n, file in ipairs(script.files) do
@@ -199,7 +194,7 @@ return function(sources, commands)
         local is_done, why = pcall(add_findings, findings, script)
         if not is_done then
             table.insert(findings, { text = ("%s:1: the check has failed: %s"):format(script.name, why),
-                is_error = script.is_strict or false })
+                is_error = true })
         end
     end
     return findings, function() return select(2, pcall(names_write, scripts[1])) == true end

@@ -102,7 +102,7 @@ end)
 -- The node may be newer than this client.
 check("call", function(e, script)
     local declared = script.types:kind(e.of) == "commands" and script.flow:constant(e.operands[1])
-    local problem = declared and require("base.behaviours").problem(declared, "script")
+    local problem = declared and require("base.release").problem(declared, "script")
     return problem and "usher " .. problem, true
 end)
 

@@ -1,7 +1,6 @@
 --- Reads a script and its arguments, for `usher run` and for the console's `run`.
 local libraries = require "features.sharing.libraries"
 local native = require "console.native"
-local options = require "console.scripts.options"
 local program = require "console.program"
 
 local M = {}
@@ -28,11 +27,10 @@ end
 --- Reads a script, with the modules that it requires from its own folder and its libraries.
 ---@param words string[] The script's path, or "-" for standard input, and its arguments.
 ---@param dry_run? boolean
----@param source? string The script's text, if it has been read.
 ---@return ScriptFile
-function M.read(words, dry_run, source)
+function M.read(words, dry_run)
     local path = words[1]
-    local script = { name = path == "-" and "stdin" or path, text = source or read_source(path), args = {},
+    local script = { name = path == "-" and "stdin" or path, text = read_source(path), args = {},
         dry_run = dry_run, named = {} }
     for i = 2, #words do
         script.args[i - 1] = read_argument(words[i])
@@ -53,10 +51,8 @@ end
 ---@param check_live? fun() Is called before any question, unless the line asks for a dry run.
 ---@return ScriptFile
 function M.of_line(line, check_live)
-    local source = read_source(line.words[1])
-    line = options.for_script(line, source)
     if check_live and not line.dry_run then check_live() end
-    local script = M.read(line.words, line.dry_run, source)
+    local script = M.read(line.words, line.dry_run)
     script.line = line
     return script
 end

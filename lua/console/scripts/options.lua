@@ -1,11 +1,8 @@
 --- Parses the options of `run`, and passes them to the script's node.
-local behaviours = require "base.behaviours"
 local crypto = require("base.codecs").crypto
-local gate = require "console.gate"
 local json = require("base.host").json
 local program = require "console.program"
 local syntax = require "console.syntax"
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -14,11 +11,7 @@ local M = {}
 ---@field typed? string[] What follows `run`.
 ---@field words string[] The script's path and arguments.
 ---@field literal_from? integer The position of the first of those that follows `--`.
----@field late? string An option of `run` that follows the script's name.
----@field misplaced? string The same, if the script must therefore not write.
----@field passed? string[] The names of the options between the script's name and `--`.
----@field must_declare? string[] The same, for a script that declares version 0.8 or later.
----@field unknown? string The first of those that the script does not seem to have.
+---@field passed string[] The names of the options that the script gets before `--`, and must declare.
 ---@field element? "old"|"new"
 ---@field dry_run? boolean
 ---@field review? boolean
@@ -30,16 +23,16 @@ local M = {}
 ---@field recalled? RecalledRun It is set if the script and its arguments come from kept_runs.lua.
 ---@field may_write? fun(): boolean Tells whether the check has seen a command that writes.
 ---@field seed? string The seed of the script's random numbers. It is new for each start.
+---@field needs_declaration? boolean Whether the node needs `usher "0.9"` in the script to keep these options.
 ---@field started_at? integer `script.started_at`, once an execution has reported it.
 
 --- The declaration of `run`, in the shell and in the console.
 ---@type Form
 M.FORM = {
-    name = "run", passes_on = true, options_before = 1, since = "0.1.0", summary = "Run a script on a node",
+    name = "run", passes_on = true, options_before = math.huge, since = "0.1.0", summary = "Run a script on a node",
     description = "Sends a Lua [script](../program/scripts.md) to a node and runs it there with your access level. The "
-        .. 'scripts in `lua/scripts` are compiled in, so their paths work in any folder. With `usher "0.8"`, a script '
-        .. "without a limit shows a preview and asks before its first write. For older scripts, the "
-        .. "options must come before the script's name.",
+        .. 'scripts in `lua/scripts` are compiled in, so their paths work in any folder. A script without a limit '
+        .. "shows a preview and asks before its first write.",
     example = "usher run lua/scripts/seat-map.lua 1",
     args = {
         { "script", "file", meta = "SCRIPT.lua", optional = true,
@@ -62,45 +55,24 @@ M.FORM = {
     },
 }
 
-local WITH_LATE_OPTIONS = setmetatable({ options_before = math.huge }, { __index = M.FORM })
---- A script for an earlier version may have any other option itself, so this list must not grow.
-local WARNED_IF_LATE = require("base.collections").set_of "--dry-run --review --again --resume --max-writes --max-money"
-
 local function contradiction(line)
     if line.resume and line.again then return "give either --resume or --again" end
     if line.element and not line.resume then return "--element needs --resume" end
     if line.review and line.dry_run then return "--review includes a dry run, so leave out --dry-run" end
-    if line.yes and not (line.review or line.must_declare) then return "--yes answers only the question of --review" end
     return nil
 end
 
-local function parse(form, words, word)
-    local line = syntax.parse(form, words, { word = word }) --[[@as table]]
+--- Reads the line, or raises a Problem. It drops the first `--`.
+---@param words string[] What follows `run`.
+---@param word? string As in an Invocation.
+---@return RunCommandLine
+function M.parse(words, word)
+    local line = syntax.parse(M.FORM, words, { word = word }) --[[@as table]]
     if not (line.args[1] or line.resume) then program.usage_error(line, "run needs SCRIPT.lua") end
     line.typed, line.words, line.passed = words, line.args, {}
     for i = 2, (line.literal_from or #line.words + 1) - 1 do
         local name = program.split_option(line.words[i])
-        if name:find "^%-%-?%a[%w_-]*$" and name ~= "--yes" then table.insert(line.passed, name) end
-        line.late = line.late or WARNED_IF_LATE[name] and name
-    end
-    return line
-end
-
---- Reads the line as for a script that declares no version, or raises a Problem. It drops the first `--`.
----@param words string[] What follows `run`.
----@param word? string As in an Invocation.
----@return RunCommandLine
-function M.parse(words, word) return parse(M.FORM, words, word) end
-
---- Returns the command line as it counts for a script with this text, or raises a Problem.
----@param line RunCommandLine
----@param source string
----@return RunCommandLine
-function M.for_script(line, source)
-    if behaviours.has(version.declared_in(source), "late_run_options") then
-        local recalled = line.recalled
-        line = parse(WITH_LATE_OPTIONS, line.typed or line.words, line.word)
-        line.must_declare, line.recalled = line.passed, recalled
+        if name:find "^%-%-?%a[%w_-]*$" then table.insert(line.passed, name) end
     end
     local mistake = contradiction(line)
     if mistake then error({ code = "BADARG", message = mistake, status = program.USAGE }, 0) end
@@ -132,7 +104,13 @@ local function with_length(text)
     return varint .. string.char(length) .. text
 end
 
---- Returns a copy of the script with its RunOptions among the modules, where an older node ignores them.
+--- The line numbers stay the same.
+local function declared(text)
+    local shebang, code = text:match "^(#[^\n]*\n?)(.*)$"
+    return (shebang or "") .. 'usher "0.9"; ' .. (code or text)
+end
+
+--- Returns a copy of the script with its RunOptions among the modules.
 ---@param line RunCommandLine
 ---@param script ScriptFile
 ---@param more? RunOptions
@@ -140,25 +118,25 @@ end
 function M.attach(line, script, more)
     local limits, copy = { writes = line.max_writes, money = line.max_money }, require("base.collections").copy(script)
     local options = { work = work_of(line, script), resume = line.resume, again = line.again, review = line.review,
-        can_ask = gate.has_person(), limits = next(limits) and limits, yes = line.yes, describes = line.dry_run,
-        files = file_names(line), misplaced = line.misplaced, unknown = line.unknown, element = line.element,
+        limits = next(limits) and limits, yes = line.yes, describes = line.dry_run,
+        files = file_names(line), element = line.element,
         seed = line.seed, started_at = line.started_at, literal_from = line.literal_from and line.literal_from - 1,
-        must_declare = (line.must_declare or {})[1] and line.must_declare }
+        must_declare = line.passed[1] and line.passed }
     for name, value in pairs(more or {}) do options[name] = value end
+    if line.needs_declaration then copy.text = declared(script.text) end
     copy.modules = (script.modules or "") .. with_length "run.json" .. with_length(json.encode(options))
     return copy
 end
 
---- Fails if the command line has an option that a node of this cluster might ignore.
----@param line RunCommandLine
+--- During an upgrade, the node may still have version 0.9.0. That lets a script without a declaration write at once,
+--- even with --review.
 ---@param connection Connection
-function M.check_cluster(line, connection)
-    if not (line.resume or line.review or line.max_writes or line.max_money) then return end
-    program.amending(function(problem)
-        if problem.code ~= "NOTFOUND" and problem.code ~= "CONFLICT" then return end
-        problem.code, problem.hint = "CONFLICT", require("engine.capabilities").HINT
-        problem.message = "resuming, reviewing or limiting a run needs version 0.7.0 on every node"
-    end, connection.call, connection, { "usher:record-run", "mark", "--dry-run" })
+---@param script ScriptFile
+---@return boolean
+function M.needs_declaration(connection, script)
+    if (connection --[[@as ScratchLink]]).copy or script.text:find "%f[^\n\0]usher[ (]*[\"']%d" then return false end
+    local status = program.try(connection.call, connection, { "usher:status" })
+    return status ~= nil and json.decode(status).version == "0.9.0"
 end
 
 return M

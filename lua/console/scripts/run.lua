@@ -19,7 +19,7 @@ local function has_no_writes(count) return count.made + count.open == 0 and not 
 
 --- A run keeps the limits that were options, also those of earlier attempts. Only a person's approval lifts them.
 local function needs_approval(line, is_at_limit)
-    if not (line.must_declare and is_at_limit) then return false end
+    if not is_at_limit then return false end
     return (line.max_writes or line.max_money or line.resume) ~= nil or not line.yes and gate.has_script_person()
 end
 
@@ -98,9 +98,7 @@ local function aftermath(script, count, is_lost, run, o)
 end
 
 --- A scratch copy runs one script at a time, and can undo it, so there a review comes before the start.
-local function pauses(connection, script)
-    return script.line.must_declare ~= nil and not (connection --[[@as ScratchLink]]).copy
-end
+local function pauses(connection) return not (connection --[[@as ScratchLink]]).copy end
 
 --- Keeps the command line of a run that can be resumed, and forgets that of a finished one.
 local function note_run(o, connection, streams, frame, is_finished)
@@ -133,7 +131,7 @@ local function run_once(o, connection, script, hooks, printer, input, shared)
     end
     local is_declined, is_approved, has_output = false, false, false
     local amounts, titles, has_listed = {}, {}, false
-    streams.shares_input = script.dry_run and script.line.review or pauses(connection, script)
+    streams.shares_input = script.dry_run and script.line.review or pauses(connection)
     local progress_due_ms = native.is_terminal(io.stderr) and native.now_ms() + QUIET_MS or math.huge
     hooks.activity = script.dry_run and "running on a copy of the state" or nil
     function hooks.on_frame(kind, text, columns)
@@ -197,9 +195,7 @@ local function run_once(o, connection, script, hooks, printer, input, shared)
     if status == program.DONE or not count then return status, problem end
     -- A script that only rejects its input, or answers with its status as grep does, has said all.
     local is_deliberate = not problem or problem.code == "BADARG" and (problem.traceback or "") == ""
-    local is_conflict = problem and problem.code == "CONFLICT"
-    local is_refused = is_conflict and script.line.must_declare
-    if problem and not run then is_refused = is_conflict or script.line.resume end
+    local is_refused = problem and (problem.code == "CONFLICT" or not run and script.line.resume)
     if (is_deliberate or is_refused) and has_no_writes(count) then return status, problem end
     local advise = connection.aftermath or aftermath -- A scratch copy has its own advice.
     return status, problem, advise(script, count, status < 0, run and json.decode(run).run,
@@ -215,18 +211,14 @@ end
 ---@param input? file* The script's standard input.
 ---@return integer status, Problem? problem, string? note
 return function(o, connection, script, hooks, printer, input)
-    if script.line and not script.line.must_declare then
-        require "console.scripts.older_options"(connection, script.line, script)
-    end
     local may_write = require("console.scripts.check").before_run(connection, script)
-    script.line = script.line or { words = program.join({ script.name }, script.args) }
     local line, on_frame = assert(script.line), assert(hooks.on_frame)
-    local can_approve = pauses(connection, script) and gate.has_script_person()
+    local can_approve = pauses(connection) and gate.has_script_person()
     local may_preview = line.review or can_approve and not line.yes
     local agreed, shared = nil, { tapes = {}, copies = new_copies(may_preview and "following" or nil) }
     line.seed, line.started_at, line.may_write = native.random_id(), nil, may_write
-    options.check_cluster(line, connection)
-    if line.review and not pauses(connection, script) then
+    line.needs_declaration = options.needs_declaration(connection, script)
+    if line.review and not pauses(connection) then
         local trial = options.attach(line, script)
         shared.copies.state = "fixed"
         trial.dry_run, hooks.on_frame, agreed = true, review.collector(on_frame)

@@ -2,10 +2,9 @@
 local DELAY_MS_MAX = 3650 * 86400000
 local PERMANENT_MAIL_ERRORS = { DENIED = true, BADARG = true, TOOBIG = true }
 
---- Returns a delay in milliseconds, or nil if it is invalid. `delay` is a number of milliseconds or text such as "30s".
+--- Returns a delay in milliseconds, or nil if it is invalid. `delay` is text such as "30s".
 local function delay_ms(delay)
-    local ms = math.type(delay) == "integer" and delay
-        or type(delay) == "string" and delay:find "%a$" and require("base.codecs").duration(delay)
+    local ms = type(delay) == "string" and delay:find "%a$" and require("base.codecs").duration(delay)
     return ms and ms >= 0 and ms <= DELAY_MS_MAX and ms or nil
 end
 
@@ -38,7 +37,7 @@ return function(handler, job)
     end
     function methods.repeat_after(_, delay)
         outcome.repeat_ms = delay_ms(delay)
-            or error('job:repeat_after takes milliseconds or a duration such as "30s"', 2)
+            or error('job:repeat_after takes a duration such as "30s"', 2)
     end
     local ok, result, message = pcall(handler, setmetatable(job, { __index = methods }))
     if not ok then

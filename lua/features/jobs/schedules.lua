@@ -1,7 +1,6 @@
 --- Adds the jobs that have a schedule. One transaction adds a job and stores when the next one is due, so each is added
 --- once, whichever leader asks and however late. Only the script or plugin that declares the schedule asks
 --- (node/schedule_timer.lua). The leader ends a schedule that is no longer declared (node/commands/schedules.lua).
-local capabilities = require "engine.capabilities"
 local stored = require "features.jobs.stored"
 local time_zone = require "base.time_zone"
 local timetables = require "features.jobs.timetable"
@@ -63,7 +62,6 @@ end
 ---@param schedule string
 ---@return integer due_at When the next job is due.
 function M.advance(tx, queue, schedule)
-    capabilities.need(tx, "scheduled_jobs", "a job's schedule")
     local timetable, problem = timetables.read(schedule)
     if not timetable then deny { code = "BADARG", message = assert(problem) } end
     ---@cast timetable -nil
@@ -92,7 +90,6 @@ end
 ---@param queue string
 ---@return integer due_at When its next job would have been due.
 function M.finish(tx, queue)
-    capabilities.need(tx, "ended_schedules", "ending a schedule")
     local record = tx:get(PREFIX .. queue)
     if not record then return tx.now end
     record.has_ended = true
@@ -100,11 +97,10 @@ function M.finish(tx, queue)
     return record.due_at
 end
 
---- Ends all schedules of a plugin, if the cluster can do that.
+--- Ends all schedules of a plugin.
 ---@param tx Tx
 ---@param owner string
 function M.finish_all(tx, owner)
-    if not capabilities.has(tx, "ended_schedules") then return end
     for _, key in ipairs(tx:keys(PREFIX .. owner .. "/", nil, RECORDS_PER_OWNER_MAX)) do
         M.finish(tx, key:sub(#PREFIX + 1))
     end

@@ -42,7 +42,7 @@ function M.read(text)
     return { time = ("%02d:%s"):format(tonumber(hour), minute), weekdays = weekdays, zone = zone ~= "" and zone or nil }
 end
 
---- Returns a schedule with the short names of days, which are the only ones that version 0.7 reads.
+--- Returns a schedule with the short names of days, as it is stored and compared.
 ---@param text string
 ---@return string
 function M.shortened(text)

@@ -85,7 +85,7 @@ object("WebhookOrder", "The `data` of a webhook message about an order.", {
 object("WebhookMissed", "The `data` of a webhook message that says that some changes have no messages.", {
     { "after", "integer", "The log index after which messages are missing." },
     { "index", "integer", "The log index up to which messages are missing." },
-    { "events", "string[]|null", "Null, as any event may have changed. Versions up to 0.8.0 may list some." },
+    { "events", "string[]|null", "Null, as any event may have changed." },
 })
 
 object("WebhookPing", "The `data` of a test message.", { { "webhook", "string", "The webhook's name." } })

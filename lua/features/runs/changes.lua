@@ -1,6 +1,5 @@
 --- Implements `record-run`, with which a script's node begins, resumes and ends its run.
 local advice = require "base.run_advice"
-local capabilities = require "engine.capabilities"
 local records = require "features.runs.records"
 local shapes = require "base.shapes"
 local stored = require "features.runs.stored"
@@ -20,7 +19,6 @@ local DETAILS = shapes.record { run = COUNT, token = shapes.required(shapes.inte
     changed = shapes.list(shapes.utf8), script_started_at = COUNT, guards_starts = shapes.boolean,
     sources = shapes.record { script = shapes.utf8, input = shapes.utf8, reads = COUNT },
     job = shapes.record { queue = shapes.required(shapes.utf8), id = shapes.required(shapes.utf8) } }
-local OF_LEVEL_8 = { survey = true, ["roll-call"] = true, answer = true, attempt = true }
 
 local function conflict(message, hint) deny { code = "CONFLICT", message = message, hint = hint } end
 
@@ -120,7 +118,6 @@ local CHANGES = {}
 
 function CHANGES.begin(tx, details)
     local work, earlier = details.work or {}, earlier_run(tx, details.work)
-    if details.names then capabilities.need(tx, "runs_by_script", "recording a run by its script") end
     local related = related_run(tx, details, earlier)
     if (earlier or related) and not details.again then return nil, earlier, related end
     local run = new_run(tx, work, impersonal(tx, details))
@@ -188,7 +185,6 @@ end
 
 function CHANGES.limit(tx, details)
     local run = own_run(tx, details)
-    capabilities.need(tx, "run_terms", details.changed and "recording the changed orders")
     for _, id in ipairs(details.changed or {}) do
         tx:set(("%s%d:%016x:%s"):format(stored.changed.prefix, run.id, details.token, id), true)
     end
@@ -209,11 +205,9 @@ end
 ---@param req table
 ---@return table
 function M.apply(tx, req)
-    capabilities.need(tx, "runs", "recording a run")
     if req.change == "mark" then return response() end -- It only carries a tag.
     local details = json.decode(req.details or "{}")
     shapes.accept(DETAILS, "", details, "the details")
-    if OF_LEVEL_8[req.change] then capabilities.need(tx, "runs_by_script", "this record of a run") end
     if tx.user.name:find "^plugin:" and req.change ~= "attempt" and req.change ~= "limit" then
         deny { code = "NOPERM", message = "a plugin has only the runs of its scheduled jobs" }
     end

@@ -125,7 +125,7 @@ local function is_last_with_money(tx, run)
     return run.names ~= nil and tx:get(stored.work.prefix .. run.names[1]) == run.id
 end
 
---- Returns whether a script for a version before 0.8 is warned that it repeats this finished run.
+--- Returns whether a dry run is warned that it repeats this finished run.
 ---@param tx Tx
 ---@param run RunRecord
 ---@return boolean

@@ -8,9 +8,7 @@ local File = {}
 File.__index = File
 
 local function ask(context, request)
-    if not context.is_extended then
-        error("only `usher run` of version 0.5.0 or later gives a script input and files", 0)
-    end
+    if not context.is_extended then error("only `usher run` gives a script input and files", 0) end
     return assert(context.ask_client("file", json.encode(request)))
 end
 

@@ -34,7 +34,6 @@ return function(context, run, chunk)
         source = KEEP_FRAME .. context.source:gsub("^#![^\n]*", ""), globals = context.globals, chunks = context.chunks,
         own = { ["usher.script"] = function() return require "node.scripts.tools"(context) end } }
     context.is_extended = context.host.extended and context.host.extended()
-    require("node.scripts.version").begin_script()
     context.options = json.decode(context.modules["run.json"] or "{}")
     if context.options.seed then
         context.seed_random(context.options.seed)

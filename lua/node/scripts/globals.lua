@@ -1,6 +1,5 @@
 --- Gives a script or a console session its table of globals, and explains the globals that do not exist.
 local nil_keys = require "node.scripts.nil_keys"
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -21,10 +20,6 @@ for name in ("bit bit32 collectgarbage coroutine debug getfenv jit load loadstri
     setfenv"):gmatch "%S+" do
     M.OMITTED[name] = "do without it"
 end
-
---- Is called with each undefined name that is read, unless that is an error.
----@type fun(name: any)?
-M.on_undefined = nil
 
 --- Returns the error about an undefined global.
 ---@param name string
@@ -47,7 +42,7 @@ function M.with_reason(text)
     return M.OMITTED[name] and kind ~= "field" and kind ~= "method" and text .. ": " .. M.explain(name, {}) or text
 end
 
---- Returns a new table of globals. From version 0.7 on, it is an error to read one that has never been assigned.
+--- Returns a new table of globals. It is an error to read one that has never been assigned.
 ---@param shared table The VM's globals, which the script can hide but not change.
 ---@return table
 function M.new(shared)
@@ -59,15 +54,11 @@ function M.new(shared)
             return value
         end
         if assigned[name] or type(name) ~= "string" then return nil end
-        if version.has "strict_globals" then
-            local known = {}
-            for _, names in ipairs { shared, assigned } do
-                for key in pairs(names) do known[key] = true end
-            end
-            error(M.explain(name, known), 2)
+        local known = {}
+        for _, names in ipairs { shared, assigned } do
+            for key in pairs(names) do known[key] = true end
         end
-        if M.on_undefined then M.on_undefined(name) end
-        return nil
+        error(M.explain(name, known), 2)
     end
     local function write(globals, name, value)
         rawset(globals, name, value)

@@ -1,10 +1,8 @@
 --- Gives client scripts, node scripts and the console their `require`. Unlike a policy's modules, those of a script
 --- share its globals, and may run commands while they load.
-local behaviours = require "base.behaviours"
 local module_loader = require "engine.module_loader"
 local nil_keys = require "node.scripts.nil_keys"
 local stand_ins = require "engine.stand_ins"
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -90,9 +88,7 @@ function M.install(options)
     end
     local function built_in(name, has_file)
         if options.own and options.own[name] then return true, options.own[name]() end
-        if name == "usher.script" and not has_file and version.has "jobs_are_runs" then
-            return true, require "usher.script"
-        end
+        if name == "usher.script" and not has_file then return true, require "usher.script" end
         if name == "cjson" or name == "cjson.safe" or name:find "^usher%." and not has_file then
             return pcall(require_library, name)
         end
@@ -101,22 +97,19 @@ function M.install(options)
         environment_of = environment_of or environments(options, loaded, require_module)
         return environment_of(text)
     end
-    local declared = version.declared_in(options.source or "")
     local function noting_nils(text, name, globals)
-        local code = nil_keys.rewritten(text, behaviours.has(declared, "optional_filters"))
+        local code = nil_keys.rewritten(text)
         return code and options.chunks.compile(code, name, globals)
     end
     local function compile(text, name, globals)
         local chunk = options.chunks.compile(text, name, globals)
-        local is_checked = version.has "all_nil_filters" or version.has "nil_filters" and text:find "usher"
-        return is_checked and options.globals[nil_keys.GLOBAL] and noting_nils(text, name, globals) or chunk
+        return options.globals[nil_keys.GLOBAL] and noting_nils(text, name, globals) or chunk
     end
     try_require = module_loader.new { files = options.files, prefix = options.script:match "^.*/" or "",
         loaded = loaded, compile = compile, environment = environment, built_in = built_in,
         missing = missing }
     options.globals.require, M.source = require_module, options.source
-    if not behaviours.has(declared, "nil_filters") then return nil end
-    return noting_nils(options.source, options.script, options.globals)
+    return options.source and noting_nils(options.source, options.script, options.globals)
 end
 
 local console_files

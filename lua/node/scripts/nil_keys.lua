@@ -1,6 +1,5 @@
 --- Remembers the keys to which a table's constructor has given nil. Lua keeps no trace of them, so `{ event = x }` is
 --- compiled as `(note({ event = x }, "event"))`. The table and the line numbers stay the same.
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -48,12 +47,10 @@ end
 
 ---@param built table
 ---@param names string The keys with computed values, separated by spaces.
----@param quoted? string Those that are written as in `["event"] = x`, which count from version 0.8 on.
 ---@param ... any For each field that is written as in `event = request.event`, its key, that table and its member.
 ---@return table built
-function M.note(built, names, quoted, ...)
+function M.note(built, names, ...)
     local set = with_nil_keys(NONE, built, names)
-    if quoted and version.has "all_nil_filters" then set = with_nil_keys(set, built, quoted) end
     for i = 1, select("#", ...), 3 do
         local key, owner, member = select(i, ...)
         if built[key] == nil and not (M.left_out[owner] or NONE)[member] then set = with_key(set, key) end
@@ -68,15 +65,15 @@ local CLOSES = { ["}"] = true, [")"] = true, ["]"] = true, ["end"] = true }
 
 --- Ends a constructor's `field`, which lists the tokens outside further brackets. A value that ends with a literal, as
 --- `x or nil` does, is never nil by mistake.
-local function end_field(constructor, sees_members)
+local function end_field(constructor)
     local field = constructor.field
     local is_member = #field == 5 and field[2] == "=" and field[4] == "." and (field[1] .. field[3]):find "^[%w_]+$"
-    if sees_members and is_member and field.is_computed and #constructor.members < MEMBERS_MAX then
+    if is_member and field.is_computed and #constructor.members < MEMBERS_MAX then
         table.insert(constructor.members, (", %q, %s, %q"):format(field[1], field[3], field[5]))
     elseif field[2] == "=" and field[1] ~= "[" then
         if field.is_computed then table.insert(constructor.keys, field[1]) end
     elseif field[1] == "[" then
-        if field.is_computed then constructor.quoted[#constructor.quoted + 1] = field.quoted end
+        if field.is_computed then constructor.keys[#constructor.keys + 1] = field.quoted end
     elseif field[1] then
         constructor.count = constructor.count + 1
         constructor.last = field.is_computed and field[#field - 1] ~= "unpack" and constructor.count or nil
@@ -86,9 +83,8 @@ end
 
 --- Returns the code with the calls of `note`, or nil if it needs none.
 ---@param source string It must compile.
----@param sees_members? boolean Whether `left_out` counts.
 ---@return string?
-function M.rewritten(source, sees_members)
+function M.rewritten(source)
     local parts, copied, open, is_changed = {}, 0, {}, false
     local previous -- What the last token has ended.
     local function copy_through(position) parts[#parts + 1], copied = source:sub(copied + 1, position), position end
@@ -96,7 +92,7 @@ function M.rewritten(source, sees_members)
         local text, inner = source:sub(from, to), open[#open]
         if text == "_ENV" and not source:find("^%s*[.[]", to + 1) then return nil end -- It may replace the globals.
         if inner and (text == "," or text == ";" or text == "}") then
-            end_field(inner, sees_members)
+            end_field(inner)
         elseif inner and kind ~= "comment" then
             local field = inner.field
             local is_argument = field.is_computed and (kind == "string" or text == "{")
@@ -106,17 +102,14 @@ function M.rewritten(source, sees_members)
         if OPENS[text] then
             if text == "(" and previous == "wrapped" then parts[#parts + 1] = ";" end -- It starts a statement.
             if text == "{" then copy_through(from - 1) end
-            open[#open + 1] = text == "{" and { after = #parts, keys = {}, quoted = {}, count = 0, field = {},
+            open[#open + 1] = text == "{" and { after = #parts, keys = {}, count = 0, field = {},
                 members = {}, is_argument = previous == "callable" }
             previous = nil
-        elseif CLOSES[text] and table.remove(open)
-            and (inner.keys[1] or inner.members[1] or inner.quoted[1] or inner.last) then
+        elseif CLOSES[text] and table.remove(open) and (inner.keys[1] or inner.members[1] or inner.last) then
             inner.keys[#inner.keys + 1], is_changed = inner.last, true
             parts[inner.after] = parts[inner.after] .. ("(_ENV[%q]("):format(M.GLOBAL)
             copy_through(to)
-            parts[#parts + 1] = (", %q, %s%s))"):format(table.concat(inner.keys, " "),
-                inner.quoted[1] and ("%q"):format(table.concat(inner.quoted, " ")) or "nil",
-                table.concat(inner.members))
+            parts[#parts + 1] = (", %q%s))"):format(table.concat(inner.keys, " "), table.concat(inner.members))
             previous = inner.is_argument and "callable" or "wrapped"
         elseif kind ~= "comment" then
             previous = (kind == "name" or kind == "string" or text:find "^[])}]") and "callable"

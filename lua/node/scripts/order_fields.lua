@@ -3,13 +3,10 @@
 local any_next = require("base.codecs").any_next
 local did_you_mean = require "base.did_you_mean"
 local has_field = require("base.codecs").has_field
-local version = require "node.scripts.version"
 
 local getmetatable, rawget, setmetatable, type = getmetatable, rawget, setmetatable, type
 
 local M = {}
-
-local function is_strict() return version.has "strict_order_fields" end
 
 -- The fields that only a transaction has, each with the command that returns the same information.
 local ELSEWHERE = { tickets = "tickets", refunded = "ledger", first_held_at = "explain", changed_at = "explain",
@@ -34,7 +31,7 @@ end
 -- `aliases` has the names that tab completion offers in addition to the table's own.
 local PLACE = { aliases = { "label" }, __index = function(place, key)
     if key == "label" then return rawget(place, "seat") end
-    if not is_strict() or type(key) ~= "string" or key == "event" or key == "seat" or key == "type" then return nil end
+    if type(key) ~= "string" or key == "event" or key == "seat" or key == "type" then return nil end
     if key == "count" then return 1 end
     if key == "area" then return rawget(place, "count") and rawget(place, "seat") end
     error(("outside a transaction, a place has no field '%s'"):format(key), 2)
@@ -43,7 +40,7 @@ end }
 local ORDER = { aliases = { "id" }, __index = function(order, key)
     if key == "id" then return rawget(order, "order") end
     -- An order without `lines` is an excerpt, such as a result of `search`, which has fields of its own.
-    if not is_strict() or type(key) ~= "string" or not rawget(order, "lines") then return nil end
+    if type(key) ~= "string" or not rawget(order, "lines") then return nil end
     if key == "items" or key == "refunds" then return json.list {} end
     if key == "refund_owed" then return 0 end
     if key == "event" then return order.seats[1] and order.seats[1].event end

@@ -13,11 +13,10 @@ function plugin(spec) end
 --- The handler of a plugin's job. If it raises an error or returns `nil, message`, the job is attempted again later.
 ---@alias JobHandler fun(ctx: PluginContext, job: RunningJob): any, ...
 
---- A plugin's job that says when or on which nodes it runs. Since 0.5.0.
+--- A plugin's job that says when or on which nodes it runs.
 ---@class JobSpec: Closed
 ---@field run JobHandler The handler.
 ---@field schedule? string When the leader [adds the job](../program/node-scripts.md#schedule-nightly-work).
---- Since 0.7.0.
 ---@field where? "any"|"leader" `"any"` lets [followers run the job](../program/routes.md#run-jobs-on-followers).
 
 -- A plugin uses the function `command` for two kinds of commands. The `run` function of a transaction command receives
@@ -140,7 +139,7 @@ function PluginContext:keys(prefix, after) end
 ---@field run ClusterHandler The handler.
 ---@field where? "each"|"leader" The default is `"each"`.
 
---- A plugin's section `on`. It needs `cluster = true` in `needs`. Since 0.7.0.
+--- A plugin's section `on`. It needs `cluster = true` in `needs`.
 ---@class ClusterHooks: Closed
 ---@field leader? ClusterHandler|ClusterHookSpec There is a new leader, or the plugin has started on this node.
 ---@field member? ClusterHandler|ClusterHookSpec The cluster's members have changed.

@@ -7,14 +7,13 @@
 ---   host.extended()                  -> whether the client understands the extended frames
 ---   host.respond(text)               appends to the JSON response of a node command, which must then return nothing
 ---   host.define(name)                -> the command's definition, or nil
----   host.sleep(ms), host.exit(status), host.now(), host.feature_level(), host.log(level, text)
+---   host.sleep(ms), host.exit(status), host.now(), host.log(level, text)
 ---   host.applied()                   -> the index of this node's last committed entry
 ---   host.orders_in_log(after, last, marks) -> the last index that it has read | nothing, if the log lacks an entry
 ---                                    It sets marks[ID] to what first happened to each order: "created" or "changed".
 ---   host.on(name, f, options), host.every(ms, f, options), host.check(name, f)
 ---   host.next(result)                -> event, dropped (a handler's next event as JSON, and a count of lost events)
 ---   host.guard(f, ...)               -> true, ... | false, the error value or {message, traceback}
----   host.limit_stalls(is_limited)    limits work that cannot pause, such as one pattern match
 ---   host.failed(message)             counts and logs an error in a handler
 ---   host.append(file, text)          -> true | nil, message, code
 ---   host.http(method, url, timeout, body, header, ...) -> status, head, body | nil, message, code, hint
@@ -30,7 +29,6 @@ local nil_keys = require "node.scripts.nil_keys"
 local order_fields = require "node.scripts.order_fields"
 local page_reader = require "node.scripts.page_reader"
 local stepping = require "node.api.stepping"
-local version = require "node.scripts.version"
 
 ---@class (partial) HandlerOptions
 ---@field label? string The name under which `scripts` lists a timer of a plugin.
@@ -43,8 +41,6 @@ local M = { new_globals = globals.new, definition = host.define }
 
 cluster_support.open(host)
 page_reader.open(host)
-
-function version.on_change() host.limit_stalls(version.has "limited_stalls") end
 
 --- Raises the failure of a command as an error. The error value is the table { code, message, hint }.
 local function raise_rejection(message, code, hint)
@@ -74,12 +70,6 @@ local function send(...)
     return received(host.call(...))
 end
 
----@param words CommandWords
-local function send_words(words)
-    if words.empty_list then return require("node.scripts.empty_lists").send(host, send, words) end
-    return send(table.unpack(words))
-end
-
 local function table_arguments(name, arguments) return command_words.of_table(name, host.define(name), arguments) end
 
 local function is_list(value) return type(value) == "table" and json.is_list(value) end
@@ -91,12 +81,6 @@ local function call_arguments(is_line, name, ...)
     return command_words.of_list(table.pack(name, ...), host.define, is_line)
 end
 
---- Before 0.7, an invalid argument is a rejection, which a script may handle. Call this in a tail call.
-local function reject_arguments(message)
-    if version.has "arguments_raise" then error(message, 2) end
-    return received(nil, message, "BADARG")
-end
-
 --- Implements usher.call, which runs a command: usher.call("hold", "1", "ann", "A1").
 ---@param name string
 ---@return any|nil response The decoded response, or nil if the command was rejected.
@@ -106,8 +90,8 @@ end
 local function call(name, ...)
     if name == M.usher then error(COLON:format "call", 2) end
     local words, problem = call_arguments(true, name, ...)
-    if not words then return reject_arguments(problem) end
-    return send_words(words)
+    if not words then error(problem, 2) end
+    return send(table.unpack(words))
 end
 
 -- ---- Lists ---------------------------------------------------------------------------
@@ -267,8 +251,8 @@ local function new_caller(key)
         if (...) == M.usher then error(COLON:format(key), 2) end
         if host.define(name) then
             local words, problem = call_arguments(false, name, ...)
-            if not words then return reject_arguments(problem) end
-            return all_pages(words, send_words(words))
+            if not words then error(problem, 2) end
+            return all_pages(words, send(table.unpack(words)))
         end
         -- Avoid a tail call, because an error message would then lack the script's line number.
         local results = table.pack(call_unknown(name, ...))
@@ -286,9 +270,8 @@ M.usher = setmetatable({ call = call }, {
         return callers[key] or new_caller(key)
     end,
     __call = function(_, declared)
-        local problem = require("base.behaviours").problem(declared, "script")
+        local problem = require("base.release").problem(declared, "script")
         if problem then error("usher " .. problem, 2) end
-        version.declare(declared)
     end,
     __newindex = function() error("usher is read-only", 2) end,
     __metatable = false,
@@ -559,7 +542,7 @@ function M.run_job(f, text)
             { id = job.id, queue = job.queue, name = job.name, data = job.data, attempt = job.failures + 1 })
         return not outcome.error
     end
-    if is_scheduled[job.name] and version.has "jobs_are_runs" then
+    if is_scheduled[job.name] then
         local context = { host = host, options = {}, job = { queue = job.queue, id = job.id },
             source = require("node.scripts.modules").source or "" }
         require("node.scripts.runs.calls").run(context --[[@as ClientScriptContext]], nil, attempt)
@@ -588,7 +571,6 @@ end
 ---@param native table The functions and values that src/script/plugins/plugin_host.c provides for this plugin.
 function M.plugin_loader(installed, native)
     return function()
-        version.declare(installed.manifest.usher)
         -- The plugin's source also runs in the policy VM, so it may use the policy's globals `rule` and `deny`.
         for _, name in ipairs { "rule", "deny" } do native.set_global(name, require("engine.policy")[name]) end
         local instance = require("features.plugins.node.host").load(installed, {

@@ -18,8 +18,7 @@ usher, log = {}, {}
 --- name raises an error. For a list that is a field of the response, use `usher.each`.
 ---
 --- A `nil` at the end is an omitted argument, unless it would leave a write without its list, such as the seats of
---- `cancel`. Any other `nil` is an error. In code that declares `usher "0.7"`,
---- `usher.set` stores a value as it is. Otherwise it reads a string as JSON if it can, so "4711" becomes a number.
+--- `cancel`. Any other `nil` is an error. `usher.set` stores a value as it is, so "4711" stays a string.
 ---@param ... any The command's arguments.
 ---@return any response The decoded response, or nil if the command failed.
 ---@return string? message The error message.
@@ -76,7 +75,7 @@ function on(name, f, options) end
 --- enqueues with this name.
 --- The leader calls the handler at least once for each job, for up to 8 jobs at a time. If the handler raises an error,
 --- returns `nil, message` or runs for 60 seconds (12 minutes if it sends mail), the job is attempted again later.
---- With `usher "0.8"`, the time of a scheduled job counts from its last write or unit.
+--- The time of a scheduled job counts from its last write or unit.
 ---
 ---     on_job("remind", function(job) log.info("reminding", job.data.customer) end)
 ---@param name string The job's name, as passed to `tx:enqueue`.
@@ -84,12 +83,12 @@ function on(name, f, options) end
 ---@param options? JobHandlerOptions The nodes on which the handler runs.
 function on_job(name, f, options) end
 
---- The options of `on_job`. Since 0.5.0.
+--- The options of `on_job`.
 ---@class JobHandlerOptions: Closed
 ---@field where? "any"|"leader" `"any"` lets [followers run the job](../program/routes.md#run-jobs-on-followers). The
 --- default is `"leader"`.
 ---@field schedule? string When the leader [adds the job](../program/node-scripts.md#schedule-nightly-work), such as
---- `"03:00"` or `"Mon-Fri 07:30 Europe/Berlin"`. Since 0.7.0.
+--- `"03:00"` or `"Mon-Fri 07:30 Europe/Berlin"`.
 
 --- The `data` of a job that has a `schedule`.
 ---@class ScheduledJobData
@@ -112,7 +111,7 @@ local RunningJob = {}
 function RunningJob:give_up(reason) end
 
 --- Fails the attempt with an error of `mail`. The job is dead after `DENIED`, `BADARG` or `TOOBIG`, and is otherwise
---- retried. Since 0.4.0.
+--- retried.
 ---@param message? string The error that `jobs` shows, from which e-mail addresses are removed.
 ---@param code? string The error code.
 ---@param options? { discard: boolean } `discard` deletes a job that would be dead. Use it if anyone can cause the mail.
@@ -120,7 +119,7 @@ function RunningJob:mail_failed(message, code, options) end
 
 --- Schedules the job to run again after a delay, if the handler succeeds. The new job has the same data and key, and a
 --- new ID.
----@param delay integer|string Milliseconds, or a duration such as `"30s"`.
+---@param delay string A duration such as `"30s"`.
 function RunningJob:repeat_after(delay) end
 
 --- Calls a function periodically. If the previous call is still running, the next one is skipped.
@@ -485,7 +484,7 @@ function ScriptFileHandle:close() end
 ---@field stderr ScriptFileHandle The standard error.
 local script = {}
 
---- Opens a file on the client. A dry run writes no files. With `usher "0.8"`, a file changes only once the script
+--- Opens a file on the client. A dry run writes no files. A file changes only once the script
 --- may make its first write, or has ended without one.
 ---
 ---     if arg[1] then assert(script.open(arg[1], "w")):write("done\n") end

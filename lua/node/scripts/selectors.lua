@@ -1,7 +1,6 @@
 --- Keeps a nil from widening what a command lists or changes (docs/program/lua.md#omit-an-argument).
 local nil_keys = require "node.scripts.nil_keys"
 local set_of = require("base.collections").set_of
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -10,10 +9,6 @@ local SUBJECTS = set_of "event order seat customer category production"
 local NEVER = set_of "after limit bool json any cursor internal token language zone currency encoding contents"
 local PERIODS = set_of "time day month"
 local NO_FILTERS = set_of "int money code method"
-
---- Is called with the description of each selector that is nil, unless that is an error.
----@type fun(text: string)?
-M.on_nil = nil
 
 local function has_pages(definition)
     for _, argument in ipairs(definition.args) do
@@ -81,11 +76,8 @@ function M.problem(name, accepted, given)
             is_missing = value == nil and (is_missing or M.last_position(given) >= position)
         end
         if argument.selects and (is_missing or argument.many and is_emptied(value, argument)) then
-            local text = ("`%s` of %s is nil"):format(argument.key, name)
-            if version.has "nil_filters" then
-                return ("%s; to omit it on purpose, write `%s = VALUE or false`"):format(text, argument.key)
-            end
-            if M.on_nil then M.on_nil(text) end
+            return ("`%s` of %s is nil; to omit it on purpose, write `%s = VALUE or false`")
+                :format(argument.key, name, argument.key)
         end
     end
     return nil

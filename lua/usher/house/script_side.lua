@@ -204,7 +204,6 @@ function on.mail(self, id, ...) reply_with(self, id, relay_mail, ...) end
 
 function on.busy() end
 function on.traced() assert(M.on_traced)() end
-function on.declared(self, version) self.declared = version end
 function on.sleep(self, due) self.house:at(math.max(due, self.house.now)) end
 function on.log(self, level, text) self.lines[#self.lines + 1] = { level = level, text = text } end
 function on.failed(self, label, problem) self.failures[#self.failures + 1] = { label = label, error = problem } end
@@ -270,7 +269,6 @@ end
 ---@param script ScriptFile
 ---@return string?
 function Side:load(script)
-    self.declared = nil
     note_sources(script)
     local problem = self:current():load(script.name, script.text, script.modules or "")
     self:settle()

@@ -44,10 +44,7 @@ local function with_fakes(usher, spec)
                 return usher[name](...)
             end
         end,
-        __call = function(_, version)
-            spec.tell("declared", version)
-            return usher(version)
-        end,
+        __call = function(_, version) return usher(version) end,
         __newindex = function() error("usher is read-only", 2) end,
         __metatable = false,
     })

@@ -1,6 +1,5 @@
 --- The methods with which a test fixture runs routes, timers, node commands and node scripts, and fakes the systems
 --- that they talk to (docs/program/plugins.md).
-local behaviours = require "base.behaviours"
 local core = require "usher.house.core"
 local script_side = require "usher.house.script_side"
 local shapes = require "base.shapes"
@@ -131,13 +130,13 @@ end
 
 -- ---- Node scripts and node commands ----
 
---- Loads a [node script](../program/node-scripts.md#node-scripts), and fails the test if it raises an error. If the
---- script declares `usher "0.7"`, its hook `start` runs, and from then on the fixture's changes fire the hooks `commit`
---- and `policy`. An error in a handler fails the test.
+--- Loads a [node script](../program/node-scripts.md#node-scripts), and fails the test if it raises an error. Its hook
+--- `start` runs, and from then on the fixture's changes fire the hooks `commit` and `policy`. An error in a handler
+--- fails the test.
 ---@param script string The path of a file, which is looked up next to the spec first, or Lua source.
----@param options? { hooks: boolean } `hooks` says whether to fire those hooks, whatever the script declares.
+---@param options? { hooks: boolean } With `hooks = false`, only `house:fire` fires those hooks.
 function House:script(script, options)
-    local side, fires_hooks = script_side.of(self), options and options.hooks
+    local side = script_side.of(self)
     local problem = options and shapes.unknown_key(options, { hooks = true }, "option")
     if problem then words.fail("house:script: " .. problem) end
     local source = { name = "script", text = script, args = {} }
@@ -148,8 +147,7 @@ function House:script(script, options)
     side:ready()
     problem = side:load(source)
     if problem then words.fail("the script does not load: " .. problem) end
-    if fires_hooks == nil then fires_hooks = behaviours.has(side.declared, "hooks_in_specs") end
-    if not fires_hooks then return end
+    if options and options.hooks == false then return end
     side:follow_commits()
     side.host:add_built_in()
     side.host:start_newest()

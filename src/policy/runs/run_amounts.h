@@ -18,8 +18,9 @@ struct run_amount {
 
 /* Fills `out` with an array of struct run_amount for the store's open transaction, before which the
  * ledger had `ledger_before` entries. An event's amount counts the changed orders, and the changes
- * of the event itself. `counts_all` adds what scripts before 0.8 do not count: the events that
- * orders leave, new debts and declared values. Out of memory, it sets out->failed. */
+ * of the event itself. `counts_all` adds the events that orders leave, new debts and declared
+ * values. Only a node of 0.9.0 asks for less, for a script that declares no version. Out of memory,
+ * it sets out->failed. */
 void run_amounts(const struct store *s, const char *command, uint32_t ledger_before,
                  bool counts_all, struct buf *out);
 /* Appends such an array as a JSON object. */

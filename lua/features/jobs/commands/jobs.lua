@@ -51,7 +51,7 @@ end
 --- Implements `enqueue`, which adds a job unless it duplicates an existing one.
 local function enqueue(tx, req)
     local queue = queue_for(tx, req.name)
-    local options = { at = req.not_before or req.at, delay = req.delay, key = req.key, attempts = req.attempts }
+    local options = { at = req.not_before, delay = req.delay, key = req.key, attempts = req.attempts }
     local data = req.data and json.decode(req.data)
     if not req.data then data = schedules.data_for_now(tx, queue) end
     local id, new = tx:job_add(queue, data, options)
@@ -288,7 +288,6 @@ return {
         },
         options = {
             { "not-before", "time", meta = "TIME", help = "do not run the job before this time" },
-            { "at", "time", superseded = "--not-before", help = "the same as --not-before" },
             { "delay", "duration", help = "do not run the job before this much time has passed" },
             { "key", "string", means = "text",
                 help = "add nothing if a waiting or failing job of this queue has the same key" },
@@ -296,7 +295,6 @@ return {
         },
         errors = {
             BADARG = "The name, the key or the number of attempts is invalid, or both a time and `--delay` are given.",
-            CONFLICT = "A node still runs a version without jobs.",
             LIMIT = "The owner has too many jobs.",
             NOPERM = "The user is neither a plugin nor an admin.",
             TOOBIG = "The data is larger than 32 KiB.",
@@ -350,7 +348,6 @@ return {
             { "schedule", "string", means = "internal", help = "the job's schedule" },
         },
         options = { { "end", "bool", help = "record that the schedule is no longer declared" } },
-        errors = { BADARG = "The schedule is invalid.", CONFLICT = "A node still runs a version without schedules." },
         run = schedule_job,
         again = function(tx, req) return { queue = queue_for(tx, req.name), due_at = tx.now } end,
     },

@@ -1,5 +1,4 @@
 --- The check of `doctor` that shows when each scheduled job last succeeded.
-local capabilities = require "engine.capabilities"
 local health = require "base.health"
 local stored = require "features.jobs.stored"
 local time_zone = require "base.time_zone"
@@ -32,10 +31,8 @@ return function(view)
     table.sort(scheduled)
     for i, name in ipairs(scheduled) do
         local record = view.node.stored(stored.schedule.prefix .. name)
-        local lack = capabilities.lack(view.status, "scheduled_jobs", "the schedule of " .. name)
         rows[i] = record and row_of(name, record, by_name[name])
-            or health.row("schedules", "warn", lack or name .. " is not scheduled yet",
-                lack and capabilities.HINT or ASK_LEADER, LATE_MINUTES)
+            or health.row("schedules", "warn", name .. " is not scheduled yet", ASK_LEADER, LATE_MINUTES)
     end
     return rows
 end

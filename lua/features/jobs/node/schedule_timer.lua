@@ -1,5 +1,4 @@
 --- The timer with which the leader adds the scheduled jobs of a script or a plugin (features/jobs/schedules.lua).
-local cluster_support = require "node.scripts.cluster_support"
 local timetables = require "features.jobs.timetable"
 
 local RETRY_MS = 5000
@@ -14,9 +13,8 @@ return function(host, name, schedule)
     local _, problem = timetables.read(schedule)
     if problem then error("on_job: schedule: " .. problem, 3) end
     return function()
-        if not cluster_support.has "scheduled_jobs" then return end
         local asked_at = host.now()
-        local scheduled, message = host.call("usher:schedule-job", "--", name, timetables.shortened(schedule))
+        local scheduled, message = host.call("usher:schedule-job", "--", name, schedule)
         if not scheduled then host.log("warn", ("cannot schedule the job %s yet: %s"):format(name, message)) end
         return scheduled and math.min(scheduled.due_at, asked_at + PAUSE_MS_MAX) or asked_at + RETRY_MS
     end

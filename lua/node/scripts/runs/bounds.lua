@@ -1,10 +1,8 @@
---- Decides whether a client script for version 0.8 may begin to write (docs/program/scripts.md#when-run-asks).
+--- Decides whether a client script may begin to write (docs/program/scripts.md#when-run-asks).
 local advice = require "base.run_advice"
 local changed_orders = require "node.scripts.runs.changed_orders"
-local cluster_support = require "node.scripts.cluster_support"
 local sources = require "node.scripts.runs.sources"
 local time = require "usher.time"
-local version = require "node.scripts.version"
 
 local ROLL_CALL_MS, POLL_MS = 5000, 100
 local NEW_DRAW = "The script has drawn other random numbers than before the interruption, so it may choose other work. "
@@ -74,7 +72,7 @@ local function ask(run, survey, has_new_draw)
     local changed_since_start = changed_orders.watch(run)
     local answer = assert(run.context.ask_client("approve", json.encode(request)))
     if not answer.yes then run:stop(answer.message or "nothing was changed", answer.code or "CONFLICT", answer.hint) end
-    if run.is_recorded then run.options.agreed, run.details.agreed = answer.agreed, answer.agreed end
+    run.options.agreed, run.details.agreed = answer.agreed, answer.agreed
     run.changed_orders = changed_since_start()
     if differences[1] then sources.accept(run) end
 end
@@ -87,9 +85,7 @@ return function(run)
     local is_bounded = options.yes or is_private or run:is_bounded() or run.has_kept_limit
     local wants_preview = not is_bounded or options.review and not options.agreed
     local survey = { interrupted = {}, going = {} }
-    if not options.resume and cluster_support.has "runs_by_script" then
-        survey, details.again = survey_of(run), true
-    end
+    if not options.resume then survey, details.again = survey_of(run), true end
     local other = not options.again and survey.interrupted[1]
     if other and not can_ask then
         run:stop(("run %s; this start has changed nothing (%s)"):format(interruption(other), advice.REPEATABLE),
@@ -105,12 +101,9 @@ return function(run)
     if other or wants_preview or is_doubtful and can_ask then
         ask(run, survey, has_new_draw)
     elseif repeats_work and survey.twin then
-        local text = ("run %s, is still going with the same arguments"):format(advice.named(survey.twin))
-        if version.has "twin_run_refuses" then
-            run:stop(("%s; this start has changed nothing (%s)"):format(text, advice.REPEATABLE), "CONFLICT",
-                "wait for it; --again starts beside it, and may repeat its writes")
-        end
-        run:note(("warning: %s, so this run may repeat its writes (%s)"):format(text, advice.REPEATABLE))
+        run:stop(("run %s, is still going with the same arguments; this start has changed nothing (%s)")
+            :format(advice.named(survey.twin), advice.REPEATABLE), "CONFLICT",
+            "wait for it; --again starts beside it, and may repeat its writes")
     elseif has_new_draw then
         run:note("warning: " .. NEW_DRAW)
     end

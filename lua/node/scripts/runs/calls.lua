@@ -5,7 +5,6 @@ local Run = require "node.scripts.runs.run"
 local input = require "node.scripts.runs.input"
 local pipeline = require "node.scripts.pipeline"
 local request_words = require "base.request_words"
-local version = require "node.scripts.version"
 local write_count = require "node.scripts.write_count"
 
 local M = {}
@@ -56,7 +55,7 @@ end
 local function begin(journal, definition)
     local run = journal.run
     local outcome = pipeline.outcome_of(run:begin())
-    if not outcome.code then return run.id ~= nil end
+    if not outcome.code then return true end
     -- While the policy fails to load, the leader accepts only the commands that replace it.
     if definition.group == "policy" and not run:is_bounded() then return false end
     stop_if_fatal(journal, outcome)
@@ -184,12 +183,10 @@ local function node_command(journal, commands)
     return outcome
 end
 
---- Returns whether a command that could write does not with these arguments. Older scripts keep their records.
+--- Returns whether a command that could write does not with these arguments.
 ---@param words string[]
 ---@return boolean
-function M.only_reads(words)
-    return version.has "bounded_runs" and require "node.scripts.only_reads"(host, host.define(words[1]), words)
-end
+function M.only_reads(words) return require "node.scripts.only_reads"(host, host.define(words[1]), words) end
 
 local stage = {}
 
@@ -218,7 +215,7 @@ end
 for _, name in ipairs { "http", "mail", "append" } do
     stage[name] = function(...)
         local journal, is_read = journals[host.task()], name == "http" and ... == "GET"
-        if journal and not (is_read and version.has "bounded_runs") then
+        if journal and not is_read then
             use_agreed(journal, name)
             if journal.unit then journal.unit.has_sent = journal.run:must(journal.run:begin()) end
         end
@@ -251,7 +248,7 @@ function M.run(context, call_copy, script, ...)
     local run = Run.new(context, call_copy or pipeline.call_node)
     local journal = Journal.new(run)
     journals[host.task()], context.journal = journal, journal
-    if run.options.resume or context.job and run.is_recorded then
+    if run.options.resume or context.job then
         if not run:resume() then return end
         journal:load()
         journal:announce()

@@ -1,6 +1,5 @@
 --- Finds the orders that change while a script waits for its approval, so that the leader can stop the run at them. The
 --- log tells which, because neither a payment nor a check-in changes an order's own index.
-local cluster_support = require "node.scripts.cluster_support"
 local sorted_keys = require("base.collections").sorted_keys
 
 local M = {}
@@ -29,7 +28,7 @@ end
 ---@param run ActiveRun
 ---@return fun(): string[]
 function M.watch(run)
-    if not (run.start_index and cluster_support.has "run_terms") then return function() return {} end end
+    if not run.start_index then return function() return {} end end
     local pause_index = present_index(run)
     local changed = marks_between(run, run.start_index, pause_index)
     return function()

@@ -1,10 +1,8 @@
 --- The run of a client script or a scheduled job, from its first write to its end (docs/internals/runs.md).
+local advice = require "base.run_advice"
 local changed_orders = require "node.scripts.runs.changed_orders"
-local cluster_support = require "node.scripts.cluster_support"
 local crypto = require("base.codecs").crypto
-local older_starts = require "node.scripts.runs.older_starts"
 local sources = require "node.scripts.runs.sources"
-local version = require "node.scripts.version"
 
 local WORDS_MAX, WORD_BYTES_MAX = 12, 60
 local NO_OPTIONS = {}
@@ -17,16 +15,15 @@ local stop_message ---@type fun(): string
 ---@field resume? integer
 ---@field again? boolean
 ---@field review? boolean
----@field misplaced? string An option of `run` that the user has put after the script's name.
----@field unknown? string An option after the script's name that the script does not seem to have.
 ---@field must_declare? string[] The options that the script gets, which `script.arguments` must declare.
+---@field misplaced? string From a client of 0.9.0, which may send no `must_declare`: such an option that `run` has too.
+---@field unknown? string Likewise: one that the script's text does not mention.
 ---@field literal_from? integer The position of the first argument that followed `--`.
 ---@field seed? string Decides the script's random numbers. Its preview gets the same.
 ---@field started_at? integer The `started_at` of the execution that has preceded this one.
 ---@field element? "old"|"new" Which element a half-done unit gets if the input was corrected.
 ---@field yes? boolean
----@field can_ask? boolean Whether the client answers the frame `confirm`.
----@field can_approve? boolean Whether a person answers the frame `approve`.
+---@field can_approve? boolean Whether a person answers the frames `approve` and `confirm`.
 ---@field preview? boolean Whether this dry run is the preview of a paused script.
 ---@field describes? boolean Whether the client of this dry run takes the frames `amounts` and `title`.
 ---@field wants_samples? boolean With `describes`: whether it takes a `sample` for each write, in place of a row.
@@ -46,7 +43,6 @@ local stop_message ---@type fun(): string
 ---@field start_index? integer The end of this node's log when the script started, if it may need an approval.
 ---@field changed_orders? string[] Those that have changed between then and the approval, until the leader has them.
 ---@field details table What `record-run` needs to begin or resume it.
----@field is_recorded boolean False if the cluster cannot record the run.
 ---@field script_limits? RunLimits
 ---@field declared table<string, true> The options that the script has declared, with their dashes.
 ---@field files table<string, true> The paths that this attempt has opened to replace.
@@ -156,7 +152,7 @@ end
 
 --- Returns whether the script has yet to pause before its first write.
 ---@return boolean
-function Run:will_pause() return not self.is_allowed and version.has "bounded_runs" end
+function Run:will_pause() return not self.is_allowed end
 
 --- Records that the file now belongs to the run, as soon as that has begun, so that resuming keeps its lines.
 ---@param path string
@@ -169,33 +165,26 @@ end
 function Run:note_start()
     local host, options = self.context.host, self.options
     if not (options.can_approve or options.review) then return end
-    if options.seed then host.emit("started", tostring(self.started_at)) end -- An older client sends no seed.
+    host.emit("started", tostring(self.started_at))
     if not (host.spec or self.context.dry_run) then self.start_index = host.applied() end
 end
 
---- A resumed script declares its version only after its run has been entered, so this is called again at its pause.
-local function prepare_writes(run)
-    local is_strict = version.has "bounded_runs" and cluster_support.has "run_terms"
-    run.tag_start = ("%d %s%d "):format(run.id, is_strict and "+" or "", run.token)
-    changed_orders.record(run)
-end
-
 local function enter(run, id)
-    run.id = id
+    run.id, run.tag_start = id, ("%d +%d "):format(id, run.token)
     if not (run.context.dry_run or run.context.job) then run.context.host.enter_run(id, run.token) end
     if run.options.work and not run.context.dry_run then
         run.context.host.emit("run", json.encode { run = id, token = run.token })
     end
-    prepare_writes(run)
+    changed_orders.record(run)
     for path in pairs(run.files) do record_file(run, path) end
 end
 
 --- Returns the hashes by which other runs of this script are found, whatever their arguments.
----@return string[]?
+---@return string[]
 function Run:names()
     local names = { self.file_name and Run.hash("name " .. self.file_name) }
-    if version.has "bounded_runs" then names[#names + 1] = Run.hash("text " .. self.context.source) end
-    return names[1] and cluster_support.has "runs_by_script" and names or nil
+    names[#names + 1] = Run.hash("text " .. self.context.source)
+    return names
 end
 
 --- Returns whether the run has limits, which only a recorded run can keep.
@@ -204,17 +193,9 @@ function Run:is_bounded()
     return (self.options.limits or self.options.agreed or next(self.script_limits or NO_OPTIONS)) ~= nil
 end
 
-local function need_record(run)
-    if run.is_recorded then return end
-    if run.context.job then
-        run:stop('a scheduled job with `usher "0.8"` can write only once every node has version 0.8.0', "CONFLICT")
-    end
-    run:stop("resuming or limiting a run needs version 0.7.0 on every node", "CONFLICT",
-        require("engine.capabilities").HINT)
-end
-
 local function check_declared(run)
-    for _, option in ipairs(run.options.must_declare or NO_OPTIONS) do
+    local options = run.options
+    for _, option in ipairs(options.must_declare or { options.misplaced or options.unknown }) do
         if not run.declared[option:gsub("_", "-")] then
             run:stop(("the script does not declare the option %s; nothing was done"):format(option), "BADARG",
                 "check its spelling, declare it with script.arguments, or put -- before it")
@@ -230,17 +211,16 @@ end
 --- An approval ends with its attempt. With --review, it also takes the place of the limits that the run has kept.
 local function renew_bounds(run)
     local options = run.options
-    local drops_limits = options.review and not options.yes and cluster_support.has "runs_by_script" or nil
+    local drops_limits = options.review and not options.yes or nil
     run:must(record(run, "limit", { reviewing = true, agreed = options.agreed, limits = options.limits,
         drops_limits = drops_limits }))
-    prepare_writes(run)
+    changed_orders.record(run)
     for path in pairs(run.files) do record_file(run, path) end
 end
 
 --- Returns only if the script may change something, which may first need the user's approval.
 function Run:check()
     if self.stopped then error(self.stopped, 0) end
-    older_starts.check_options(self)
     if not self:will_pause() then return sources.check(self) end
     tell_drafts(self, "waiting")
     check_declared(self)
@@ -251,25 +231,38 @@ function Run:check()
     self.is_allowed = true
 end
 
+local function summary(other) return ("run %s, has made %s"):format(advice.named(other), advice.writes(other)) end
+
+--- A dry run skips bounds.lua, so it only names the runs whose writes a real one might repeat.
+---@param earlier? table One with the same arguments.
+---@param related? table A failed one with other arguments.
+local function warn_of_runs(run, earlier, related)
+    local is_finished = earlier and earlier.outcome == "finished"
+    if earlier and not run.options.again then
+        run:note(("warning: %s with this script and these arguments, and %s; this run starts from the beginning")
+            :format(summary(earlier), is_finished and "is already finished" or "has not finished"))
+    elseif earlier and not is_finished then
+        run:note(advice.repetition(earlier))
+    end
+    if not related then return end
+    run:note(("warning: %s, and has not finished; this run may repeat its writes"):format(summary(related)))
+end
+
 --- Begins the run if it has not begun. Returns true, or fails like a command.
 function Run:begin()
     self:check()
-    if self.context.job then need_record(self) end
-    if self.id or not self.is_recorded then return true end
+    if self.id then return true end
     local details = self.details
-    details.names = self:names()
-    if details.names then name_files(self) end
-    if cluster_support.has "run_starts" then
-        details.script_started_at, details.sources = self.started_at, sources.of(self)
-        details.guards_starts = version.has "unfinished_run_refuses" and not self.is_repeatable or nil
-    end
+    name_files(self)
+    details.names, details.guards_starts = self:names(), not self.is_repeatable or nil
+    details.script_started_at, details.sources = self.started_at, sources.of(self)
     repeat
         local response, message, code, hint = record(self, "begin", details)
         if not response then return nil, message, code, hint end
         if response.run then
             enter(self, response.run.run)
         elseif response.earlier or response.related then
-            older_starts.check_runs(self, response.earlier, response.related)
+            warn_of_runs(self, response.earlier, response.related)
             details.again = true
         end
     until self.id
@@ -311,7 +304,6 @@ function Run:limit(limits)
     local shapes = require "base.shapes"
     local count = shapes.whole(0, math.maxinteger, "a whole number that is not negative")
     shapes.need(shapes.record { writes = count, money = count }, "script.limit", limits, 2)
-    need_record(self)
     self.script_limits = limits
     if self.id then self:must(record(self, "limit", {})) end
 end
@@ -339,16 +331,15 @@ end
 function Run.new(context, call)
     stop_message = context.host.run_stop
     local run = setmetatable({ context = context, options = context.options, call = call, token = context.host.token(),
-        is_recorded = cluster_support.has "runs", corrected = 0, declared = {}, files = {}, opened = {},
+        corrected = 0, declared = {}, files = {}, opened = {},
         reads = 0, input_digests = {}, started_at = context.options.started_at or context.host.now() }, Run)
     if context.job then
-        run.is_allowed, run.is_recorded = true, cluster_support.has "runs_by_script"
+        run.is_allowed = true
         run.details = { job = context.job, code = Run.hash(context.source) }
         return run
     end
     run.arguments = { table.unpack(context.globals.arg) }
     run.details = description(run) -- The script may change `arg`.
-    if run:is_bounded() or run.options.resume then need_record(run) end
     return run
 end
 

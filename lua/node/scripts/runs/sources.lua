@@ -1,8 +1,6 @@
 --- Tells the user that a resumed run has another script or other input than before. That may be a correction, or a
 --- colleague's checkout or the next day's file, and only a person knows which.
-local cluster_support = require "node.scripts.cluster_support"
 local crypto = require("base.codecs").crypto
-local version = require "node.scripts.version"
 
 local M = {}
 
@@ -29,11 +27,10 @@ local function script_digest(context)
     return digest(table.concat(digests))
 end
 
---- Returns the sources of this attempt so far, if the cluster can record them.
+--- Returns the sources of this attempt so far.
 ---@param run ActiveRun
----@return RunSources?
+---@return RunSources
 function M.of(run)
-    if not cluster_support.has "run_starts" then return nil end
     return { script = script_digest(run.context), input = run.input_digests[run.reads] or "", reads = run.reads }
 end
 
@@ -85,7 +82,7 @@ end
 --- Makes the present sources those with which the next attempt is compared.
 ---@param run ActiveRun
 function M.accept(run)
-    local earlier, present = assert(run.earlier_sources), assert(M.of(run))
+    local earlier, present = assert(run.earlier_sources), M.of(run)
     if run.reads < earlier.reads then
         present.input, present.reads = earlier.input, earlier.reads -- That comparison is still to come.
     else
@@ -110,7 +107,7 @@ function M.check(run, has_ended)
             run:stop(("run %d stays unfinished"):format(run.id), "CONFLICT",
                 "resume it with its earlier script and input")
         end
-    elseif version.has "other_sources_refuse" and not is_settled then
+    elseif not is_settled then
         run:stop(("run %d stays unfinished. %s"):format(run.id, table.concat(sentences, " ")), "CONFLICT",
             "resume it with its earlier script and input, or add --yes if this is a correction")
     else

@@ -2,7 +2,6 @@
 local Run = require "node.scripts.runs.run"
 local adapt = require("node.scripts.order_fields").adapt
 local input = require "node.scripts.runs.input"
-local version = require "node.scripts.version"
 
 local USAGE = 'write script.units("NAME", LIST_OR_ITERATOR), and optionally the field or function that gives the key'
 local CORRECTED = "the element of the unit %s has changed, but the writes that it made with the old one stay"
@@ -94,9 +93,8 @@ return function(journal, name, items, key)
     local is_list = type(items) == "table" and (items[1] ~= nil or next(items) == nil)
     if type(name) ~= "string" or not (is_list or type(items) == "function") then error(USAGE, 2) end
     if journal.unit then error("a unit cannot contain other units; use script.units for the inner loop only", 2) end
-    local next_item, loop, repeated = iterator_of(items), Run.hash(name .. journal:count("\0" .. name)), 0
+    local next_item, loop = iterator_of(items), Run.hash(name .. journal:count("\0" .. name))
     local run, wants_new = journal.run, journal.run.options.element == "new"
-    local first_repeated
     local function next_unit()
         journal:leave()
         local begun = next(journal.half_done) and half_done_in(journal, loop)
@@ -111,8 +109,7 @@ return function(journal, name, items, key)
             local plain = Run.hash(name .. "\0" .. item_key)
             local id = journal.stamped[plain] or plain
             if journal:meet(plain) then
-                if version.has "unique_unit_keys" then refuse_repeated(run, name, item_key) end
-                repeated, first_repeated = repeated + 1, first_repeated or item_key
+                refuse_repeated(run, name, item_key)
             elseif journal.done[id] or journal.half_done[id] then
                 local is_corrected = id ~= plain and input.is_corrected(run.context, id, encoded(item))
                 if is_corrected then report(run, CORRECTED, item_key) end
@@ -128,10 +125,6 @@ return function(journal, name, items, key)
         for id in function() return half_done_in(journal, loop) end do
             report(run, "the unit %s is no longer listed, and may stay half done", name_of(continue(journal, id), key))
             journal:leave()
-        end
-        if repeated > 0 then
-            run:note(("warning: the units \"%s\" skipped %d of their items, whose key had already occurred, such as %s")
-                :format(name, repeated, shown(first_repeated)))
         end
     end
     -- A `return` may report a failure, so leaving the loop early does not finish the unit.

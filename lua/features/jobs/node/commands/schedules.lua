@@ -1,7 +1,6 @@
 --- Lets the leader end the schedules that are no longer declared. Code that fails to load, or a disabled plugin, may
 --- still declare them. This file has no commands.
 local node = ...
-local capabilities = node.require "engine.capabilities"
 local PREFIX = node.require("features.jobs.stored").schedule.prefix
 
 local TICK_MS = 1000
@@ -32,10 +31,7 @@ end
 local function end_undeclared()
     local queue, record = undeclared()
     if not (queue and record) then return end
-    local status = node.status()
-    if status.role == "leader" and capabilities.has(status, "ended_schedules") then
-        usher.call("usher:schedule-job", "--end", "--", queue, record.schedule)
-    end
+    if node.status().role == "leader" then usher.call("usher:schedule-job", "--end", "--", queue, record.schedule) end
 end
 
 if node.every then node.every(TICK_MS, end_undeclared) end
