@@ -102,7 +102,6 @@ lint_words() { # gettext's own tool must accept the catalogues too.
     lua5.4 .ci/check-words.lua || return
     for file in src/languages/*.po; do msgfmt --check -o /dev/null "$file" || return; done
 }
-lint_older_forms() { lua5.4 .ci/check-older-forms.lua; }
 lint_docs() { lua5.4 .ci/docs.lua --check; }
 # tests_run_by COMMAND: prints the tests that a command of `dev` runs, by following it with nothing built or started.
 tests_run_by() (
@@ -140,7 +139,6 @@ lint_quick() {
     step declarations lint_declarations
     step messages lint_messages
     step words lint_words
-    step older-forms lint_older_forms
     step luacheck lint_lua
     step page lint_page
     step docs lint_docs

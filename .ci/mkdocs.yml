@@ -89,6 +89,7 @@ nav:
   - Releases:
       - start/install.md
       - operate/upgrade.md
+      - changelog.md
       - SECURITY.md
   - Reference:
       - reference/commands.md
@@ -99,14 +100,11 @@ nav:
       - Policy API: reference/lua-api.md
       - Script API: reference/script-api.md
       - Libraries: reference/libraries.md
-      - reference/versions.md
       - reference/rules.md
       - reference/runs.md
       - reference/apply.md
       - reference/console.md
       - reference/editors.md
-      - reference/older-upgrades.md
-      - reference/older-forms.md
       - reference/http.md
       - reference/resp.md
       - reference/metrics.md

@@ -15,10 +15,7 @@ examples. Scripts have a different API, which is described in the [script API](s
 - A *place* is a numbered seat or one person's standing place in an area. A *party* is all the places of one order.
 - Objects such as events, seats and orders are read-only, and are valid only during the call that received them.
   Compare them with `==`. Reading an unknown field raises an error.
-- A policy can also use the [libraries](libraries.md) for amounts, cryptography, URLs, CSV, HTML and QR codes.
-- Some functions need a minimum *feature level*, a number that says which features all members of the cluster support.
-  The feature level is 1 for version 0.1.0, 2 for 0.2.0, and so on up to 9 for 0.9.0. See
-  [Upgrade](../operate/upgrade.md).]]
+- A policy can also use the [libraries](libraries.md) for amounts, cryptography, URLs, CSV, HTML and QR codes.]]
 
 local RULES_INTRODUCTION = [[
 The module `usher.rules` provides ready-made rules. Each function validates its parameters when the policy is loaded.

@@ -81,7 +81,7 @@ function M.add_console_line(steps, line)
 end
 
 --- Returns a page's steps in order. Each is `{ path, text }` or `{ command, prompt, lines, truncated }`.
-local function steps_of(text)
+function M.steps_of(text)
     local steps = {}
     for language, block in text:gmatch("\n```(%l+)\n(.-\n)```") do
         local path = language == "lua" and block:match("^%-%- ([%w_./]+%.lua)\n")
@@ -180,10 +180,18 @@ end
 ---@param setup string? A shell command that creates the state that the page assumes.
 ---@param program string? The program that runs the nodes and the examples, if it is not the full one.
 ---@return integer count The number of files and commands on the page.
-function M.follow(page, setup, program)
+function M.follow(page, setup, program) return M.follow_text(page, (page:gsub("%S+", M.read)), setup, program) end
+
+--- Like `follow`, for a text that the caller has read. Errors start with `page`.
+---@param page string
+---@param text string
+---@param setup string?
+---@param program string?
+---@return integer count
+function M.follow_text(page, text, setup, program)
     local c = plugin_cluster.new { program = program }
     local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
-    local steps = steps_of((page:gsub("%S+", M.read)))
+    local steps = M.steps_of(text)
     local ok, err = pcall(function()
         for _, name in ipairs { "/usher", "/usher-core" } do
             assert(uv.fs_symlink(assert(uv.fs_realpath(program or cluster.usher)), reader.dir .. name))
