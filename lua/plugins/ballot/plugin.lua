@@ -83,7 +83,7 @@ local function convert_key(tx, key, value)
 end
 
 return plugin {
-    name = "ballot", version = "2.1", usher = "0.5", summary = "Sells tickets by ballot",
+    name = "ballot", version = "2.1", summary = "Sells tickets by ballot",
     needs = { tx = { "hold", "set_contact", "confirm" } },
     commands = { enter, draw },
     rules = { ballot_only },

@@ -44,7 +44,7 @@ local function list_view(tx, req)
 end
 
 return plugin {
-    name = "blocklist", version = "1.2", usher = "0.5", summary = "Rejects the requests of listed customers",
+    name = "blocklist", version = "1.2", summary = "Rejects the requests of listed customers",
     settings = {
         message = { "string", default = "please contact the box office", help = "the error for a listed customer" },
     },

@@ -112,7 +112,7 @@ local function convert_key(tx, key, value)
 end
 
 return plugin {
-    name = "confirm-email", version = "2.1", usher = "0.4", summary = "Requires guests to confirm an e-mail address",
+    name = "confirm-email", version = "2.1", summary = "Requires guests to confirm an e-mail address",
     settings = {
         events = { { "all", "marked" }, default = "all", help = "all events, or those with `confirm_email`" },
         valid_for = { "duration", default = "30d", help = "how long a guest stays confirmed" },

@@ -7,7 +7,7 @@ local selling = require "selling"
 local words = require "words"
 
 return plugin {
-    name = "extras", version = "1.3", usher = "0.6",
+    name = "extras", version = "1.3",
     summary = "Sells programmes, drinks, parking, donations and gift cards, with tickets or alone",
     settings = {
         per_order = { "int", default = 10, min = 1, max = 100, help = "how many of one extra a shop order can have" },

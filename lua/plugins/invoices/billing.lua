@@ -110,7 +110,7 @@ local function balance_before(ledger, first)
     return math.max(sold - paid, 0)
 end
 
---- Returns whether the superseded method `comp` was the first to pay for an order, and whether it pays for all of it.
+--- Returns whether the method `comp` was the first to pay for an order, and whether it pays for all of it.
 local function comp_of(ledger, order)
     for _, entry in ipairs(ledger) do
         if entry.method == "comp" then

@@ -55,18 +55,13 @@ end
 
 --- The listener of `mail.tickets` and `mail.ended`. After a change, documents with an address have their own mails.
 ---@param tx Tx
----@param about { order: Order, kind: string, language: string, draws_pdf?: boolean }
+---@param about { order: Order, kind: string, language: string }
 function M.with_tickets(tx, about)
     local list, titles, files = documents.of_holder(tx, about.order), {}, {}
     if not (list[1] and (FULL_MAILS[about.kind] or CHANGE_MAILS[about.kind] and not list[#list].buyer)) then return end
     for i = math.max(1, #list - ATTACHED_MAX + 1), #list do
         titles[#titles + 1] = documents.title(list[i])
-        local seller, first = tx:get(list[i].seller), #files + 1
-        M.attach(list[i], seller, files)
-        if not about.draws_pdf then -- The cluster has kept an older version of the plugin `mail`.
-            files[first] = { name = file_name(list[i], "html"), type = "text/html",
-                body = printable.html(list[i], seller) }
-        end
+        M.attach(list[i], tx:get(list[i].seller), files)
     end
     local sentences = { (words.say(list[#list].language, "attached", { titles = table.concat(titles, ", ") })) }
     for _, document in ipairs(list) do sentences[#sentences + 1] = due_sentence(tx, about.order, document) end

@@ -68,7 +68,7 @@ function M.blocks(tx, chosen)
         text[language] = words.say(language, "month_archive", { month = month })
     end
     return months[2] ~= nil and { "form", button = words.choose_month,
-        fields = { { "month", "choice", label = words.month, choices = months, default = month, required = true } } },
+        fields = { { "month", months, label = words.month, default = month, required = true } } },
         { "link", text = text, route = ("/month/%s.zip"):format(month) }
 end
 

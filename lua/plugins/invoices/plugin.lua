@@ -17,7 +17,7 @@ local function files(tx, document)
 end
 
 return plugin {
-    name = "invoices", version = "1.6", usher = "0.7",
+    name = "invoices", version = "1.6",
     summary = "Issues invoices and credit notes, and sells on account",
     settings = {
         prefix = { "string", default = "INV", help = "the text before each number" },

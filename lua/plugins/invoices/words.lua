@@ -74,9 +74,6 @@ local M = words.declare("plugins/invoices", {
     has_email = "{field}: leave out the email address.",
     bad_country = "{field}: no country has this code.",
     on_account = "Buy on account",
-    -- Installed copies of version 1.4 take the translations of this text from the binary.
-    account_text = "For schools and companies that have a code from us. You pay within {days} days. The tickets and "
-        .. "the invoice go to the addresses of your account.",
     code = "Account code",
     account_offer = "For schools and companies that have a code from us. You pay within {days} days. You get the "
         .. "tickets, and we send the invoice to the address of your account.",

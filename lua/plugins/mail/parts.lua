@@ -80,8 +80,7 @@ function M.add(tx, facts, order, without)
     local about = { order = order, kind = facts.job.kind, draws_pdf = true,
         language = facts.contact.language or tx.plugin.settings.language }
     local event = order.status == "booked" and "tickets" or "ended"
-    -- Version 0.4.0 ignores `add`, and returns the parts.
-    for _, part in ipairs(tx:publish(event, about, add)) do add("?", function() return true, part end) end
+    tx:publish(event, about, add)
     facts.was_incomplete = tx:get(PREFIX .. order.id) ~= nil or nil
 end
 

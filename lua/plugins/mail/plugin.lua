@@ -94,7 +94,7 @@ local function download_calendar(ctx, req)
 end
 
 return plugin {
-    name = "mail", version = "1.5", usher = "0.7", summary = "Sends tickets and notices to buyers by e-mail",
+    name = "mail", version = "1.5", summary = "Sends tickets and notices to buyers by e-mail",
     settings = {
         venue = { "string", optional = true, help = "the venue's name, which signs each mail" },
         reply_to = { "string", optional = true, help = "the address for replies" },

@@ -31,7 +31,7 @@ local function follow_notice(tx, order, notice)
 end
 
 return plugin {
-    name = "members", version = "1.5", usher = "0.7",
+    name = "members", version = "1.5",
     summary = "Lets buyers log in, and sells memberships with a discount and early access",
     settings = {
         item = { "string", default = "membership", help = "the ID of the item that is a membership" },

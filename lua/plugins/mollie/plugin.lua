@@ -183,7 +183,7 @@ local function chargebacks(ctx, reference)
 end
 
 return plugin(payments.definition {
-    name = "mollie", version = "1.2", usher = "0.4", summary = "Takes payments with Mollie",
+    name = "mollie", version = "1.2", summary = "Takes payments with Mollie",
     label = "Pay online", http = true,
     settings = {
         api = { "url", default = "https://api.mollie.com", help = "the address of Mollie's API" },

@@ -22,7 +22,7 @@ local function named_price(tx, ask, place, regular)
 end
 
 return plugin {
-    name = "pay-what-you-can", version = "1.1", usher = "0.4",
+    name = "pay-what-you-can", version = "1.1",
     summary = "Lets buyers name the price of their tickets",
     settings = {
         min = { "int", default = 500, min = 0, help = "the lowest price per ticket, in minor units" },

@@ -118,7 +118,7 @@ local TICKETS = { "tickets", "string", means = "seat",
 local FEE_HELP = "the fee per ticket, in minor units, unless the policy has a `return_fee`"
 
 return plugin {
-    name = "self-service", version = "1.5", usher = "0.7",
+    name = "self-service", version = "1.5",
     summary = "Lets buyers cancel, exchange, pass on and resell tickets",
     settings = {
         deadline = { "duration", default = "24h", help = "how long before the start all of this ends" },

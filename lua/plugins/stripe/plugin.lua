@@ -229,7 +229,7 @@ local function webhook(ctx, req)
 end
 
 return plugin(payments.definition {
-    name = "stripe", version = "1.2", usher = "0.4", summary = "Takes payments with Stripe Checkout",
+    name = "stripe", version = "1.2", summary = "Takes payments with Stripe Checkout",
     label = "Card", http = true, checkouts_per_second = 25, -- Stripe's limit for each endpoint.
     settings = { api = { "url", default = "https://api.stripe.com", help = "the address of Stripe's API" } },
     secrets = { "key", "webhook_secret?" },

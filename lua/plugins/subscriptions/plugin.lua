@@ -14,7 +14,7 @@ local wishes = require "wishes"
 local words = require "words"
 
 return plugin {
-    name = "subscriptions", version = "1.5", usher = "0.7",
+    name = "subscriptions", version = "1.5",
     summary = "Sells subscriptions and passes, and seats the subscribers of the next season by their wishes",
     settings = {
         party = { "int", default = 6, min = 1, max = 10, help = "the most persons of one subscription" },

@@ -4,7 +4,7 @@ local statements = require "statements"
 local words = require "words"
 
 return plugin {
-    name = "withdrawal", version = "1.0", usher = "0.5",
+    name = "withdrawal", version = "1.0",
     summary = "Lets buyers withdraw from a contract online, and mails them a dated receipt",
     settings = {
         keep_years = { "int", default = 3, min = 1, max = 30, help = "the years to keep a statement" },

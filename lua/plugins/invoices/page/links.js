@@ -14,7 +14,7 @@ export default async function ({ element, h, request, language, order, dueLater 
     const url = (/** @type {string} */ file) => new URL(`../mine/${file}`, import.meta.url).href;
     /** @type {{ id: string, title: string, xml: boolean, due_text?: string }[]} */
     const documents = await request("GET", `/shop/my-invoices?${new URLSearchParams({ order: order.order, language })}`);
-    for (const { due_text: text } of documents) if (text) dueLater?.(text); // Version 0.7.0 lacks this function.
+    for (const { due_text: text } of documents) if (text) dueLater(text);
     const rows = documents.map(({ id, title, xml }) => h("li", { class: "apart" }, h("a", { href: url(`${id}.html`) }, title),
         h("span", { class: "line" }, (xml ? ["PDF", "XML"] : ["PDF"]).map((format) =>
             h("a", { class: "button", href: url(`${id}.${format.toLowerCase()}`), "aria-label": `${format}: ${title}` },

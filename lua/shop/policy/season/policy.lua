@@ -36,7 +36,7 @@ local function renew(tx, req)
 end
 
 return policy {
-    name = "season", usher = "0.4",
+    name = "season",
     rules = { rules.max_per_customer(8) },
     price = rules.price_zones { default = { 45000, junior = 20000 } },
     codes = {}, -- Enables discount codes, with none predefined. The command `season-pass` adds codes later.
