@@ -1,5 +1,5 @@
 -- Labels: slow
---- Tests in a real browser that the shop decodes the compact seat map, and works without it.
+--- Tests in a real browser that the shop decodes the compact seat map.
 local play = require "spec.shop.page.support.play"
 local theatre = require "spec.shop.page.support.theatre"
 local json = require "cjson"
@@ -12,13 +12,12 @@ describe("the live seat map", function()
         c = theatre.open { n = 1 }
         c:must(1, "add-chart", "small", json.encode { rows = { A, B }, areas = { FLOOR } })
         c:must(1, "add-chart", "reversed", json.encode { rows = { B, A }, areas = { FLOOR } })
-        for _, id in ipairs { "decodes", "old", "moved" } do
+        for _, id in ipairs { "decodes", "moved" } do
             theatre.show(c, id, "Hamlet", "2086-01-08T19:30:00Z", "small")
         end
     end)
     teardown(function() c:close() end)
 
     it("shows random changes from the compact stream", function() play(c, "buyer/live", "decodes") end)
-    it("falls back to the stream of changes on an older node", function() play(c, "buyer/live", "oldNode") end)
     it("keeps showing the right seats when the chart changes", function() play(c, "buyer/live", "newChart") end)
 end)

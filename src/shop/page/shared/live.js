@@ -6,16 +6,13 @@
  * heartbeats on an idle stream, and the page reopens a stream that stays silent. While no stream is working, the page
  * polls the seats.
  *
- * The stream is available in two formats. The page prefers the compact format, which encodes the states of all seats
- * and names their chart. Every server version supports the plain format, which lists each change by seat label. */
+ * The stream has the compact format, which encodes the states of the seats and names their chart. */
 import { Problem, request, setUnreachable } from "./api.js";
 import { publicPath } from "./paths.js";
-import { requestMap } from "./seat_states.js";
 
-/** A change in availability, in one of three forms. With `seat`, that seat has the new `status`. With `area` and
- * `count`, that many standing tickets changed from the status `was` to `status`. With `area` and `free`, the standing
- * area now has that many tickets available.
- * @typedef {{ seat?: string, area?: string, status: string, count?: number, was?: string, free?: number }} Change */
+/** A change in availability. With `seat`, that seat has the new `status`. With `area` and `free`, the standing area
+ * now has that many tickets available.
+ * @typedef {{ seat?: string, area?: string, status: string, free?: number }} Change */
 
 const OPEN_MS = 4000; // The timeout for opening the stream. The server sends the response headers within 3 s.
 // The stream is reopened after this long without a message, which means two missed heartbeats.
@@ -26,14 +23,13 @@ const POLL_MS = 15000; // The timeout of one request that polls for the state of
 const PAUSE_MS = 1000;
 
 /** Reports the seat changes of an event to the callbacks in `on` until close() is called.
- * `on.changed` receives a list of changes. `on.replaced` receives the state of all seats. `on.removed` is called if the
- * event no longer exists, and `on.recharted` if it has another chart. Nothing is reported after those two.
+ * `on.changed` receives a list of changes. `on.removed` is called if the event no longer exists, and `on.recharted` if
+ * it has another chart. Nothing is reported after those two.
  * @param {string} path The event's path, such as "/shop/events/1".
  * @param {number} after The position in the server's log up to which the page already shows the changes.
- * @param {{ changed?(changes: Change[], index: number): void, replaced?(seats: any): void, removed?(): void,
- *   recharted(): void }} on
- * @param {import("./seat_states.js").SeatDecoder} [decoder] Decodes the compact encoding of the seat states, and must
- * hold the states that the page already shows. Without a decoder, the server lists changes by seat label.
+ * @param {{ changed?(changes: Change[], index: number): void, removed?(): void, recharted(): void }} on
+ * @param {import("./seat_states.js").SeatDecoder} decoder Decodes the compact encoding of the seat states, and must
+ * hold the states that the page already shows.
  * @returns {{ close(): void }} */
 export function follow(path, after, on, decoder) {
     /** @type {EventSource|undefined} */
@@ -51,10 +47,9 @@ export function follow(path, after, on, decoder) {
         clearTimeout(timer);
         timer = setTimeout(step, ms);
     }
-    /** Passes an update to the matching callback. @param {any} data A stream message, or the result of pollSeats(). */
+    /** Passes an update to the matching callback. @param {any} data A stream message, or the response to a poll. */
     function apply(data) {
-        // A message with `counts` but without `taken` has the seat states in the compact encoding.
-        if (decoder && data.counts && !data.taken && !decoder.accepts(data)) {
+        if (data.counts && !decoder.accepts(data)) {
             close();
             on.recharted();
             return;
@@ -63,18 +58,7 @@ export function follow(path, after, on, decoder) {
         if (data.removed) {
             close();
             on.removed?.();
-        } else if (data.changes) on.changed?.(data.changes, index);
-        else if (data.taken) { // The message replaces the whole state. It lists the taken seats by their labels.
-            decoder = undefined;
-            on.replaced?.(data);
-        } else if (data.counts && decoder) on.changed?.(decoder.apply(data), index);
-    }
-    /** Fetches the state of all seats. It uses the compact encoding (/map) if there is a decoder and the server has
-     * that route. Otherwise it uses the `seats` command.
-     * @param {AbortSignal} signal */
-    async function pollSeats(signal) {
-        const map = decoder && await requestMap(`${path}/map?min_index=${index}`, signal);
-        return map ?? request("GET", `${path}/seats?min_index=${index}`, undefined, { signal });
+        } else if (data.counts) on.changed?.(decoder.apply(data), index);
     }
     /** Applies a message from the event stream, and restarts the timer that detects a silent connection.
      * @param {MessageEvent<string>} message */
@@ -88,7 +72,7 @@ export function follow(path, after, on, decoder) {
     function open() {
         stop();
         if (document.hidden) return;
-        source = new EventSource(publicPath(`${path}${decoder ? "/map" : ""}/stream?after=${index}&heartbeat=true`));
+        source = new EventSource(publicPath(`${path}/map/stream?after=${index}&heartbeat=true`));
         source.onopen = () => schedule(SILENCE_MS, recover);
         source.onmessage = receive;
         source.addEventListener("heartbeat", receive);
@@ -106,7 +90,7 @@ export function follow(path, after, on, decoder) {
             // If the request below takes longer than POLL_MS, open() aborts the request and reopens the stream.
             schedule(POLL_MS, open);
             // NOTFOUND means that the event was removed. Any other error yields an update that apply() ignores.
-            const data = await pollSeats(signal)
+            const data = await request("GET", `${path}/map?min_index=${index}`, undefined, { signal })
                 .catch((error) => ({ removed: error instanceof Problem && error.code === "NOTFOUND" }));
             if (!signal.aborted) apply(data);
         }

@@ -3,7 +3,7 @@
  * The result is either a list of changes, or an object like the response of the command `seats`.
  *
  * The page falls back to `seats` if the server is too old to provide the compact map. */
-import { Problem, request } from "./api.js";
+import { request } from "./api.js";
 
 /** @typedef {import("./map/house.js").Layout} Layout */
 /** The number of available tickets in a standing area. @typedef {{ area: string, free: number }} AreaState */
@@ -81,25 +81,15 @@ export class SeatDecoder {
     }
 }
 
-/** Requests an event's compact seat map. Resolves to null if the node does not have that route or that event.
- * @param {string} url @param {AbortSignal} [signal] @returns {Promise<MapMessage|null>} */
-export function requestMap(url, signal) {
-    return request("GET", url, undefined, { signal }).catch((error) => {
-        if (error instanceof Problem && error.json.status === 404) return null;
-        throw error;
-    });
-}
-
 /** Loads the status of an event's seats. To receive live updates afterwards, pass the result's `decoder` to follow() in
- * live.js. If the server has no compact seat map, this requests the plain list of seats, and there is no `decoder`.
+ * live.js.
  * @param {string} path The event's path, such as "/shop/events/1".
  * @param {string|undefined} chart The ID of the event's chart.
  * @param {Layout|Promise<Layout>} layout
- * @returns {Promise<Seats & { decoder?: SeatDecoder }>} */
+ * @returns {Promise<Seats & { decoder: SeatDecoder }>} */
 export async function loadSeats(path, chart, layout) {
-    const [map, loadedLayout] = await Promise.all([requestMap(`${path}/map`), layout]);
+    const [map, loadedLayout] = await Promise.all([request("GET", `${path}/map`), layout]);
     const decoder = new SeatDecoder(chart, loadedLayout);
-    if (!map) return request("GET", `${path}/seats`);
     // The chart has just changed. The stream will begin with all seats, and so report that.
     if (!decoder.accepts(map)) return { taken: {}, counts: map.counts, index: 0, decoder };
     const taken = Object.fromEntries(decoder.apply(map).flatMap(({ seat, status }) => seat ? [[seat, status]] : []));

@@ -6,8 +6,8 @@
 /** The fields of an event from which its start time is computed.
  * @typedef {{ attributes?: Record<string, any>, starts_at?: number, utc_offset_ms?: number }} TimedEvent */
 
-// Matches the ISO 8601 times that every browser can parse. The page parses an event's `start` attribute itself if the
-// server runs an older version, which does not send `starts_at`.
+// Matches the ISO 8601 times that every browser can parse. The page parses a `start` attribute itself where it has no
+// `starts_at`, as for a removed event.
 const STANDARD_FORM = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{3})?)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Returns when an event starts, or null if it has no valid start. @param {TimedEvent} event @returns {Moment|null} */

@@ -31,8 +31,7 @@ export function fetchProgramme(filter) {
 /** Returns whether a date has begun and is not on sale. @param {Performance} date */
 export const isGone = (date) => Number(date.starts_at) <= serverTime() && date.sale.state !== "on_sale";
 
-/** Fetches one event from the shop's list of events. Resolves to undefined if the request fails, which can happen while
- * the servers are being upgraded.
+/** Fetches one event from the shop's list of events. Resolves to undefined if the request fails.
  * @param {string} event @returns {Promise<Performance|undefined>} */
 export const fetchPerformance = (event) => fetchProgramme({ event }).then((page) => page.dates[0], () => undefined);
 

@@ -38,27 +38,6 @@ exports.decodes = async (/** @type {any} */ { buyer, open, command }) => {
     assert.ok(paths.has("/shop/events/decodes/map/stream") && !paths.has("/shop/events/decodes/seats"), [...paths].join());
 };
 
-/** Makes the routes of the compact map fail as on a node of version 0.2.0. @param {Page} page */
-const removeMapRoutes = (page) => page.route(/\/events\/[^/]+\/map/,
-    (route) => route.fulfill({ status: 404, json: { code: "NOTFOUND" } }));
-
-exports.oldNode = async (/** @type {any} */ { buyer, open, command }) => {
-    /** @type {Page[]} */
-    const [fromStart, later] = [await buyer(), await buyer()];
-    await block(command, "old", ["A1"]);
-    await removeMapRoutes(fromStart);
-    for (const page of [fromStart, later]) {
-        await open(page, "/events/old");
-        await showsTaken(page, "A", 1);
-    }
-    await removeMapRoutes(later);
-    const switched = later.waitForRequest(/\/events\/old\/stream/);
-    await later.evaluate(() => document.dispatchEvent(new Event("visibilitychange"))); // The page opens a new stream.
-    await switched;
-    await block(command, "old", ["B2"]);
-    for (const page of [fromStart, later]) await showsTaken(page, "B", 2);
-};
-
 exports.newChart = async (/** @type {any} */ { buyer, open, command }) => {
     /** @type {Page} */
     const page = await buyer();

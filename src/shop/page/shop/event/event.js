@@ -64,17 +64,19 @@ class Availability {
     free = 0;
 
     /** @param {Seats} seats */
-    constructor(seats) { this.replace(seats); }
+    constructor({ taken, counts, areas = [] }) {
+        this.taken = new Map(Object.entries(taken));
+        this.free = areas.reduce((sum, area) => sum + area.free, counts.free);
+        for (const area of areas) this.freeByArea.set(area.area, area.free);
+    }
 
     /** Applies a status change of a seat or a standing area. Returns true if the change made an available seat
      * unavailable.
      * @param {Change} change */
-    apply({ seat, area, status, was, count = 0, free }) {
+    apply({ seat, area, status, free = 0 }) {
         if (area) {
-            const before = this.freeByArea.get(area) ?? 0;
-            const gained = free !== undefined ? free - before : (Number(status === "free") - Number(was === "free")) * count;
-            this.freeByArea.set(area, before + gained);
-            this.free += gained;
+            this.free += free - (this.freeByArea.get(area) ?? 0);
+            this.freeByArea.set(area, free);
             return false;
         }
         if (!seat) return false;
@@ -82,13 +84,6 @@ class Availability {
         this.free += Number(status === "free") - Number(wasFree);
         if (status === "free") this.taken.delete(seat); else this.taken.set(seat, status);
         return wasFree && status !== "free";
-    }
-
-    /** Replaces the whole state with a response of the `seats` command. @param {Seats} seats */
-    replace({ taken, counts, areas = [] }) {
-        this.taken = new Map(Object.entries(taken));
-        this.free = areas.reduce((sum, area) => sum + area.free, counts.free);
-        for (const area of areas) this.freeByArea.set(area.area, area.free);
     }
 }
 
@@ -482,13 +477,6 @@ class EventPage {
         this.map?.update(states);
         this.#scheduleRefresh();
     }
-
-    /** Replaces the availability of all seats, and updates the page. @param {Seats} seats */
-    replaceSeats(seats) {
-        this.availability.replace(seats);
-        this.map?.replace(seats.taken);
-        this.#scheduleRefresh();
-    }
 }
 
 /** Fetches the buyer's holds and groups them for an event's page. `basket` is the editable hold at this event,
@@ -549,7 +537,7 @@ export async function showEvent(main, settings, id) {
     const page = new EventPage(event, performance, layout, seats,
         [...forms.map((form) => createForm(form, { currency: event.currency })),
             ...slot("event", { event })]);
-    follow(path, seats.index, { changed: (changes) => page.applyChanges(changes), replaced: (all) => page.replaceSeats(all),
+    follow(path, seats.index, { changed: (changes) => page.applyChanges(changes),
         removed: () => location.reload(), recharted: () => location.reload() }, seats.decoder);
     const production = performance?.production;
     // Show a note for each of the buyer's holds that is not in the basket.

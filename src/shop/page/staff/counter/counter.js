@@ -404,7 +404,6 @@ export async function open({ params: [id], query, venue }) {
             map.update(Object.fromEntries(changes.filter((one) => one.seat).map((one) => [one.seat, one.status])));
             dropTakenSeats(desk, panel, changes);
         },
-        replaced(all) { map.replace(all.taken); },
         removed() { fill(panel, h("p", { class: "note bad" }, t("event-removed"))); },
         recharted() { followChart().catch(() => {}); }, // Polling tries again.
     }, seats.decoder);

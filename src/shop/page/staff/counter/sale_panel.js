@@ -89,7 +89,6 @@ function saleFields(desk, task, changed) {
     const basket = () => ({ event: event.event, customer: draft.customer, goods: goodsArgument(task), unblock: task.unblock,
         seats: tickets.length > 0 ? seatArguments(task, draft.types) : undefined,
         code: draft.code ? [draft.code] : undefined, answers: questions?.read(), override: task.override });
-    let canWaive = true;
     const withContact = () => ({ ...basket(), ...contactOptions(draft),
         ...reserving && draft.contact.email.trim() && { customer: draft.guest } });
     return {
@@ -100,16 +99,7 @@ function saleFields(desk, task, changed) {
                     h("summary", null, t("email-and-phone")), h("div", { class: "stack" }, contact.email, contact.phone))],
             questions?.element, codeField(draft, typed)],
         basket, withContact,
-        /** Resolves to a dry run. A leader of version 0.6.0 gives tickets away only with the method `comp`. */
-        quote() {
-            canWaive = true;
-            return dryRun(...this.request()).catch(async (error) => {
-                if (error.code !== "BADARG" || draft.method !== "comp") throw error;
-                const quote = await dryRun("usher:sell", { ...basket(), method: "comp" });
-                canWaive = false;
-                return quote;
-            });
-        },
+        quote() { return dryRun(...this.request()); },
         /** @param {boolean} [isHold] A hold needs neither answers nor a deadline yet. */
         validate(isHold) {
             lines.validate();
@@ -124,7 +114,7 @@ function saleFields(desk, task, changed) {
          * @param {number} [quoted] @returns {[string, Record<string, any>]} */
         request(quoted) {
             const isDryRun = quoted === undefined, values = isDryRun ? basket() : withContact();
-            if (draft.method === "comp" && canWaive) return ["usher:sell", { ...values, waive_price: true, price: quoted }];
+            if (draft.method === "comp") return ["usher:sell", { ...values, waive_price: true, price: quoted }];
             if (!reserving) return ["usher:sell", { ...values, method: draft.method, price: quoted }];
             // Any valid deadline is good enough for a dry run, so use one hour from now.
             return ["usher:reserve", { ...values, until: isDryRun ? Date.now() + 3600000 : deadline.read() }];
@@ -283,7 +273,7 @@ export function salePanel(desk, task) {
             });
         });
     }
-    /** Tickets alone need only `hold`, which every leader has. The mail with the tickets does not read its metadata. */
+    /** Tickets alone need only `hold`. The mail with the tickets does not read its metadata. */
     async function hold() {
         fields.validate(true);
         if (focusFault(form)) return undefined;

@@ -42,8 +42,8 @@ export function dryRun(command, values, options) {
     return runCommand(command, { ...values, dry_run: true }, options);
 }
 
-/** Runs a command with the options `check`, such as the amounts that staff have seen. A leader before version 0.6.0
- * lacks some of them, as may a policy's own version of the command, which then runs without them.
+/** Runs a command with the options `check`, such as the amounts that staff have seen. A policy's own version of
+ * the command may lack them, and then runs without them.
  * @param {string} command @param {Record<string, any>} values @param {Record<string, any>} check
  * @param {Options} [options] @returns {Promise<any>} */
 export function runChecked(command, values, check, options) {

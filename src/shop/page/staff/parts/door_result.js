@@ -305,7 +305,7 @@ export async function checkInOrder(id, session, withoutTickets) {
         if (party.admitted < party.places) return partlyPanel(session, party, order);
         const result = await reenter(session, id, order, 1, `${visitKey()}r`).catch((error) => error);
         if (result instanceof HTMLElement) return result;
-        if (result.code !== "BADARG") refusal = result; // A leader of 0.5.0 lacks the option.
+        if (result.code !== "BADARG") refusal = result; // A policy's own `admit` may lack the option.
     }
     const panel = await rejectionPanel(refusal, order);
     if (party?.admitted) panel.append(...await laterArrivals(session, party, order));

@@ -14,8 +14,8 @@ import words from "../words/catalog.js";
  *   settings: import("../parts/settings_fields.js").Setting[] }} Provider */
 /** A plugin that can be installed. `needs` lists what must be set up for it, as the keys "needs-NAME" of the messages.
  * @typedef {{ name: string, needs?: string[], provider?: Provider }} Offer */
-/** What a plugin may do, in English and as data. A leader that runs an older version sends no `grants`.
- * @typedef {{ permissions: string[], grants?: { kind: string, names: string[] }[] }} Permissions */
+/** What a plugin may do, in English and as data.
+ * @typedef {{ permissions: string[], grants: { kind: string, names: string[] }[] }} Permissions */
 
 const t = useWords(words);
 useStyles("catalog");
@@ -46,8 +46,8 @@ export async function loadOffers() {
  * @param {Permissions} plugin */
 export function permissionItems({ grants, permissions }) {
     return permissions.map((english, i) => {
-        const key = `may-${grants?.[i].kind}`;
-        if (!grants || t(key) === key) return h("li", { lang: "en" }, english);
+        const key = `may-${grants[i].kind}`;
+        if (t(key) === key) return h("li", { lang: "en" }, english);
         // The sentence says what a `tx` method does, so its name would tell a manager nothing.
         const names = grants[i].names.filter((name) => !name.startsWith("tx:"));
         return h("li", null, t(key), names.length > 0 && h("code", { class: "below soft" }, names.join(", ")));

@@ -69,7 +69,6 @@ function saleFields(initial, zone) {
         values: (/** @type {string} */ chosenZone) => ({ on_sale: inZone(onSale.value, chosenZone),
             presale: inZone(presale.value, chosenZone), presale_code: code.value,
             online_until: closing.value === "before" ? Number(minutes.value) : 0,
-            // Sent only if it is used, because an older leader or a policy's copy of the command lacks this option.
             online_after: closing.value === "end" ? MINUTES_MAX
                 : closing.value === "after" && Number(minutes.value) || undefined }) };
 }

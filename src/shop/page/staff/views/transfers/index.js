@@ -33,10 +33,7 @@ function deadlineOf({ status, due, expires_at: expiresAt = 0, due_at: dueAt }) {
 /** Returns the invoices that a text names, or else the unpaid ones whose number or name contains it.
  * @param {string} text @returns {Promise<Transfer[]>} */
 async function findInvoices(text) {
-    const ask = (/** @type {object} */ values) => fetchAll("usher:invoice-transfers", values, ROWS_MAX).catch((error) => {
-        if (error.code !== "NOTFOUND") throw error;
-        return []; // The leader's release lacks the command.
-    });
+    const ask = (/** @type {object} */ values) => fetchAll("usher:invoice-transfers", values, ROWS_MAX);
     const named = text ? await ask({ text }) : [];
     return named.length > 0 ? named : (await ask({})).filter((/** @type {Transfer} */ { reference, name = "" }) =>
         `${reference} ${name}`.toLowerCase().includes(text.toLowerCase()));
