@@ -22,9 +22,9 @@ local M = {}
 ---@field per_customer? integer How often one customer can use the code.
 ---@field per_event? integer For a code that counts tickets, how many of them can be for one event.
 ---@field events? string[] The IDs of the events for which the code is valid. The default is all events.
----@field categories? string[] Limits the code to orders with only these seat categories. It needs version 0.6.0.
+---@field categories? string[] Limits the code to orders with only these seat categories.
 ---@field group_size? integer How many unpaid seats a guest with the code may have at an event, if `web.guests` allows
---- fewer. It needs version 0.8.0.
+--- fewer.
 ---@field price_list? string Limits the code to the productions that use this price list.
 ---@field from? integer|string The time from which the code is accepted, such as `"2026-05-01 10:00 Europe/Berlin"`.
 ---@field to? integer|string The time from which it is no longer accepted. Orders that already use it keep it.

@@ -1,6 +1,6 @@
 --- With the module `usher.imports`, a plugin takes over its data from another system. The plugin turns a file's rows
 --- into *entries*, and says how to add one. Usher previews the import, writes it in short transactions, repeats it with
---- only the differences, and takes it back. The plugin needs `usher = "0.5"`, and `"import"` in `needs.tx`.
+--- only the differences, and takes it back. The plugin needs `"import"` in `needs.tx`.
 ---
 ---     local imports = require "usher.imports"
 ---     local commands = imports.commands {

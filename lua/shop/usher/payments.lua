@@ -25,8 +25,7 @@ local M = {}
 ---@field name string The plugin's name, which is also the payment method in the ledger.
 ---@field label string The default name of the payment method in the shop.
 ---@field version? string The plugin's version.
----@field usher? "0.4"|"0.5"|"0.6"|"0.7"|"0.8"|"0.9" The [version of Usher](../program/lua.md#declare-the-version)
---- that the provider is written for.
+---@field usher? string The oldest version of Usher that may run the provider, such as `"0.9"`.
 ---@field summary? string The plugin's summary.
 ---@field settings? table Further settings of the plugin.
 ---@field secrets? string[] The plugin's secrets. If the first is a test key according to
@@ -37,13 +36,11 @@ local M = {}
 --- the setting with this name.
 ---@field routes? Route[] Further routes.
 ---@field commands? table[] Further commands.
----@field ttl? fun(ctx: PluginContext): string|integer Returns how long the buyer has to pay, as a duration or as the
---- value of a setting. The default is `"30m"`.
+---@field ttl? fun(ctx: PluginContext): string Returns how long the buyer has to pay. The default is `"30m"`.
 ---@field slow? boolean Whether every payment may take the whole `ttl`, which must then depend only on `ctx.settings`.
 --- Buyers can choose the provider only if that time ends before the event starts.
 ---@field slow_for? string How long the provider's slow methods may take, if it has both kinds. The plugin gets the
 --- setting `slow_methods`, and `start` must obey `allow_slow`.
----@field slow_ms? integer An [older form](older-forms.md) of `slow_for`.
 ---@field start fun(ctx: PluginContext, attempt: ProviderAttempt, checkout: CheckoutDetails): StartedCheckout Creates
 --- the checkout.
 ---@field fetch fun(ctx: PluginContext, attempt: ProviderAttempt): ProviderStatus Returns the current state of an
@@ -177,14 +174,15 @@ function M.send(ctx, http, request) return pacing.send(ctx, http, request) end
 -- route, timer or command only if it asks for that with a new field.
 
 local function milliseconds(what, duration)
-    if type(duration) ~= "string" then return duration end
-    return parse_duration(duration) or error(('%s must be a duration such as "30m", not "%s"'):format(what, duration))
+    if duration == nil then return nil end
+    return type(duration) == "string" and parse_duration(duration)
+        or error(('%s must be a duration such as "30m", not "%s"'):format(what, duration))
 end
 
 --- Returns a view of a provider with its durations in milliseconds, as the other modules read them.
 local function in_milliseconds(provider)
     local ttl = provider.ttl
-    return setmetatable({ slow_ms = milliseconds("slow_for", provider.slow_for),
+    return setmetatable({ slow_for_ms = milliseconds("slow_for", provider.slow_for),
         ttl = ttl and function(ctx) return milliseconds("the result of ttl", ttl(ctx)) end }, { __index = provider })
 end
 
@@ -204,7 +202,7 @@ function M.definition(provider)
         poll = { "duration", default = "1m", help = "how often to ask the provider about an open payment or refund" },
         checkouts_per_second = provider.http and { "int", default = provider.checkouts_per_second or 0,
             help = "the most checkouts a second; 0 for as many as the provider allows" } or nil,
-        slow_methods = provider.slow_ms and { "bool", default = false,
+        slow_methods = provider.slow_for_ms and { "bool", default = false,
             help = "whether buyers may use methods that take days, if the event is far enough away" },
     }
     for name, setting in pairs(provider.settings or {}) do settings[name] = setting end

@@ -1,6 +1,6 @@
---- The module `usher.queue` provides a simple queue for policies that were written for version 0.2.0. Guests of the
---- shop cannot use it, so a new policy should have a [waiting room](../sell/high-demand.md) instead. Buyers join the
---- queue, a fixed number of them are admitted each minute, and each admitted buyer has a limited time to buy.
+--- The module `usher.queue` provides a simple queue for clients of the API. Guests of the shop cannot use it, and need
+--- a [waiting room](../sell/high-demand.md) instead. Buyers join the queue, a fixed number of them are admitted each
+--- minute, and each admitted buyer has a limited time to buy.
 ---
 ---     local queue = require("usher.queue").new { opens = "-30d", rate = 200 }
 ---     return policy { rules = { queue.rule }, commands = queue.commands }

@@ -1,6 +1,6 @@
 --- The module `usher.tables` reads the lists that people export from other systems: CSV in any common form, workbooks,
 --- and either of them in a ZIP archive. It judges each column by its heading and by its contents, and asks instead of
---- guessing. It needs version 0.5.0.
+--- guessing.
 ---
 --- An *importer* declares the fields of one kind of list, and writes the rows. The command `import` and the staff
 --- page's view *Import* then serve it: they show the reading, take a person's corrections, and call `write` only when
@@ -20,8 +20,8 @@ local M = {}
 --- title, headings and values with it: `event`, `customer`, `order`, `seats`, `section`, `row`, `seat`, `ticket_type`,
 --- `quantity`, `price`, `unit_price`, `currency`, `method`, `reference`, `booked_at`, `status`, `barcode`, `scanned`,
 --- `name`, `first_name`, `last_name`, `email`, `phone`, `code`, `amount`, `balance`, `number`, `level`, `starts`,
---- `ends`, `date` and `time`. Version 0.6.0 adds `pin`, and `time_zone`, which becomes the zone of the row's times. It
---- also gives a kind the options `amounts`, `digits` and `conflicts`, which the reader applies itself.
+--- `ends`, `date`, `time`, `pin`, and `time_zone`, which becomes the zone of the row's times. Every kind also has
+--- the options `amounts`, `digits` and `conflicts`, which the reader applies itself.
 ---
 --- | Type | The value in a row |
 --- |---|---|
@@ -53,7 +53,7 @@ local M = {}
 --- so that staff can translate them.
 ---@field years? boolean For a date, whether a year such as 1998 stands for its first day.
 ---@field yields? string[] The fields that the importer prefers to this one. If a row has both and they differ, a
---- person must decide. It needs version 0.6.0.
+--- person must decide.
 ---@field lenient? boolean Whether a cell that cannot be read becomes `false`, instead of a problem.
 
 --- What `check` or `write` has found. All fields are optional.
@@ -86,8 +86,8 @@ local M = {}
 ---@field write? fun(ctx: table, rows: table[], set: table, plan: any): ImportReport? `plan` is the second result of
 --- `check`. Either function may raise `{ code =, message =, hint = }`.
 
---- A person's corrections. A column is given by its heading or its number. Since version 0.6.0, `columns` and `set`
---- may also have calculations, under names such as `price:minus`.
+--- A person's corrections. A column is given by its heading or its number. `columns` and `set` may also have
+--- calculations, under names such as `price:minus`.
 ---@class TableChoices
 ---@field columns? table<string, string> The column of each field, or `""` for none.
 ---@field ignore? string[] The columns that do not matter.

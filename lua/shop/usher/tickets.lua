@@ -67,7 +67,7 @@ function M.set_prices(tx, order, line, prices) ticket_prices.set(tx, order, line
 --- nil if the seat is in the default section, `main`.
 function M.describe(seat) return seat_name(seat) end
 
---- Returns a seat's name for people, such as "Stalls, Row C, seat 4" or "Table 4, seat 1". It needs version 0.9.0.
+--- Returns a seat's name for people, such as "Stalls, Row C, seat 4" or "Table 4, seat 1".
 ---@param seat { section?: string, row: string, number: string, table?: string } The result of `describe`.
 ---@param language? string The reader's language.
 ---@param say fun(key: "seat_in_row"|"seat_at_table", values: table): string Returns your text, such as

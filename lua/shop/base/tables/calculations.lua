@@ -1,6 +1,5 @@
 --- Works out a field from further columns and numbers, as a person has chosen: `columns["price:minus"] = "Donation"`,
---- or `set["ends:years"] = "2"`. Version 0.5.0 takes such a name for an unknown field, so it rejects a saved source
---- that it would misread.
+--- or `set["ends:years"] = "2"`.
 local calendar = require "base.calendar"
 local fields_of = require "base.tables.fields"
 local layouts = require "base.tables.layout"

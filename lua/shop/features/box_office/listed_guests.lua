@@ -2,7 +2,6 @@
 ---
 ---   \1listed-guest:EVENT\1ORDER   the number of the `list`, the `count` of tickets that it has given, and the `mark`
 ---                                 of the name. Lists that share a guest count as versions of one list.
-local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local money = require "usher.money"
 local stored = require "features.box_office.stored"
@@ -181,7 +180,6 @@ end
 ---@param order Order
 ---@param party GuestLine
 function M.add(tx, comparison, order, party)
-    if not capabilities.has(tx, "entry_sources") then return end
     tx:set(prefix_of(comparison.event) .. order.id,
         { list = comparison.list, count = party.count, mark = mark_of(party.name) })
 end

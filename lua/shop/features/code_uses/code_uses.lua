@@ -23,7 +23,6 @@ local USES, RESERVED = stored.uses.prefix, stored.reserved.prefix
 M.of, M.new_use, M.usable, M.retire = records.uses_of, entered.new_use, limits.usable, counters.retire
 M.discounts, M.discounts_before = discounts.discounts, discounts.discounts_before
 M.begin_gift = limits.begin_gift
-M.restore = undoing.restore -- For copies of an older `restore-event`.
 
 --- The hold that is being booked because money for it has arrived.
 ---@type { order: string, amount: integer }?

@@ -1,6 +1,5 @@
 --- Counts the uses of codes. After every change of an order, `save` adds the difference between its old and its new
 --- record to the counters, so the counters always equal the sum of the records.
-local capabilities = require "engine.capabilities"
 local code_data = require "features.codes.code_data"
 local givers = require "features.code_uses.givers"
 local kept_credits = require "features.items.kept_credits"
@@ -19,13 +18,9 @@ local function add_uses(tx, use, change)
     if use.bought then used_codes.count(tx, use.bought, change) end
 end
 
-local undoable_for -- The `tx.user` of a request that can be undone. Each request has a new table.
-
---- Prepares for `uses` to end in a way that can be undone, and returns the result of kept_credits.watch. While an
---- older leader might run the undo, `credit` does nothing for the rest of the request.
+--- Prepares for `uses` to end in a way that can be undone, and returns the result of kept_credits.watch.
 ---@param uses CodeUse[]
 function M.watch_credits(tx, uses)
-    if not capabilities.has(tx, "credited_uses") then undoable_for = tx.user end
     local purchases = {}
     for _, use in ipairs(uses) do purchases[#purchases + 1] = use.bought end
     return kept_credits.watch(tx, purchases)
@@ -35,7 +30,7 @@ end
 ---@param uses CodeUse[]
 function M.credit(tx, uses)
     for _, use in ipairs(uses) do
-        if use.bought and (not undoable_for or undoable_for ~= tx.user) then used_codes.credit(tx, use.bought) end
+        if use.bought then used_codes.credit(tx, use.bought) end
     end
 end
 

@@ -6,7 +6,6 @@
 ---   \1code-used:CODE         its uses, or the amount spent from a gift card
 ---   \1code-used:CODE\1EVENT  its tickets at one event
 ---   \1code-currency:CODE     the currency in which a gift card has paid
-local capabilities = require "engine.capabilities"
 local charges = require "engine.charges"
 local history = require "features.codes.gift_card_history"
 local policy = require "engine.policy"
@@ -341,8 +340,6 @@ function M.set(tx, text, spec, list, purchase)
         deny { code = "BADARG", message = "a list's name must be " .. TEXT.name }
     end
     M.need_acceptance(tx)
-    capabilities.need(tx, "code_categories", code.categories and "a code for some seat categories")
-    capabilities.need(tx, "group_codes", code.group_size and "a code for groups")
     check_not_declared(tx, name)
     local old = tx:get(M.PREFIX .. name)
     local counted = old or tx:get(history.REMOVED .. name) and { kind = "gift-card" } -- A removal keeps the counter.

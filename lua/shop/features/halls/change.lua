@@ -1,7 +1,6 @@
 --- Finds places in another chart for all that a date has, and moves it there.
 local admissions = require "engine.admissions"
 local broken_seats = require "features.box_office.broken_seats"
-local capabilities = require "engine.capabilities"
 local halls = require "features.halls.halls"
 local house_seats = require "features.events.house_seats"
 local seat_proposal = require "features.halls.seat_proposal"
@@ -51,8 +50,7 @@ function M.prepare(tx, event, chart, unusable, settled)
     tx:allow(event.seats_total * INSTRUCTIONS_PER_SEAT)
     local from, to = assert(tx:chart_encoded(event.chart)), assert(tx:chart_encoded(chart))
     local question = { from, to, tx:occupants(event), json.encode {
-        chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON,
-        may_batch = capabilities.has(tx, "old_seat_batches") } }
+        chart = chart, unusable = unusable, settled = settled or {}, reason_to_stay = broken_seats.REASON } }
     -- `carry-over`, which settles seats, has done too much in this transaction to start it again.
     local answer = settled and { seat_proposal.compute(tx, table.unpack(question)) }
         or { tx:compute("features.halls.seat_proposal", "compute", table.unpack(question)) }

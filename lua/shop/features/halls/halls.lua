@@ -4,7 +4,6 @@
 ---   \1hall:CHART    { name, index }: the hall, and the log index at which the chart got it
 ---   \1hall-renaming:TIME CHART    { chart, is_for_all, after }: the dates after this one may still show an old name
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local deny = require("engine.policy").deny
 local fold = require("base.codecs").fold
 local notices = require "features.halls.notices"
@@ -164,7 +163,6 @@ function M.set(tx, chart, name)
     local renaming = { chart = chart, is_for_all = has_several(tx) ~= had_several }
     if not (renaming.is_for_all or had_several) then return end
     if tx:is_too_large() then
-        capabilities.need(tx, "stepped_renamings", "renaming the hall of so many dates")
         local key = ("%s%015d %s"):format(RENAMING, tx.now, chart)
         renaming.is_for_all = renaming.is_for_all or tx:get(key) ~= nil
         return tx:set(key, renaming)

@@ -59,8 +59,8 @@ end
 ---@param from string The old chart, from `tx:chart_encoded`.
 ---@param to string The new chart.
 ---@param occupants string From `tx:occupants`.
----@param options_json string `chart`, `unusable` and `settled` of `propose` in change.lua, the `reason_to_stay` of
---- the blocked seats that stay in their hall, and `may_batch` for the old seats.
+---@param options_json string `chart`, `unusable` and `settled` of `propose` in change.lua, and the
+--- `reason_to_stay` of the blocked seats that stay in their hall.
 ---@return string summary As JSON: `response`, with the fields of a HallChange that concern seats, except for `orders`;
 --- `places`, the new label of each blocked seat; the labels of all `blocked` seats; and the `areas` of the new chart.
 ---@return string orders As JSON, those of the HallChange.
@@ -85,7 +85,7 @@ function M.compute(tx, from, to, occupants, options_json)
     end
     response.proposal = crypto.hex(crypto.sha256(json.encode { options.chart, rows }):sub(1, 8))
     return json.encode { response = response, places = places, blocked = blocked, areas = plan.areas },
-        json.encode(rows), numbers_of(old_plan, plan, new), old_seats.pack(rows, options.may_batch)
+        json.encode(rows), numbers_of(old_plan, plan, new), old_seats.pack(rows)
 end
 
 return M

@@ -167,7 +167,7 @@ local function check_debts(job, entries)
         if left and has_debt[entry.id] and job.set.owing == "per-order" then
             job.problem(entry, words.text "other_debt")
         end
-        if left then has_debt[entry.id], entries.needs = true, "an amount that is still owed" end
+        if left then has_debt[entry.id] = true end
     end
 end
 
@@ -176,7 +176,7 @@ end
 local function add_form(job, entries)
     local form, has_form = job.set.scan, {}
     if not scan_forms.is_valid(form) then return job.problem(nil, words.text("bad_form", { barcode = "{barcode}" })) end
-    entries.voids, entries.needs = entries.voids or {}, "the form of a scan"
+    entries.voids = entries.voids or {}
     for _, entry in ipairs(entries) do
         if not has_form[entry.scope] then table.insert(entries.voids, { key = entry.scope, form = form }) end
         has_form[entry.scope] = true

@@ -1,5 +1,4 @@
 --- Books what another system has sold, and removes such an order without a trace.
-local capabilities = require "engine.capabilities"
 local collections = require "base.collections"
 local counter = require "engine.counter"
 local doors = require "features.tickets.doors"
@@ -111,11 +110,10 @@ end
 --- Gives a ticket the line that a sale would have: that of a free ticket, or of the series `line`.
 local function add_line(tx, terms, ticket, place, line)
     local paid = ticket.price
-    local usual = (line or paid == 0 and capabilities.has(tx, "free_tickets")) and list_price_of(tx, place)
+    local usual = (line or paid == 0) and list_price_of(tx, place)
     if not usual or usual == 0 then return end
     local charge = FREE
     if line and paid > 0 then
-        if not capabilities.has(tx, "sold_terms") then return end
         charge = { text = line.text, source = line.source, price = paid > usual and usual or 0, rate = 0,
             flags = NAMED | LAPSES | SETS_PRICE | (paid > usual and RAISES or 0) }
         ticket.price, ticket.set_prices = usual, {}

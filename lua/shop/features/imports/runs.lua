@@ -1,6 +1,5 @@
 --- Compares the entries of a file with those that were imported before, and sends the differences as steps
 --- (features/imports/steps.lua). It runs in a script VM, for Usher's own kinds and for those of plugins.
-local capabilities = require "engine.capabilities"
 local consequences = require "features.imports.consequences"
 local matching = require "features.imports.matching"
 local reject = require("base.errors").reject
@@ -94,8 +93,7 @@ local function send_voids(link, items)
     end
 end
 
---- Sends the items of a step that only reads, or only changes records, and sets the `result` of each pair. An older
---- leader knows only `names`, and so does nothing.
+--- Sends the items of a step that only reads, or only changes records, and sets the `result` of each pair.
 ---@param task "compare"|"adopt"
 local function send_pairs(link, list, task)
     local done = 0
@@ -105,17 +103,10 @@ local function send_pairs(link, list, task)
             local item = list[done + #items + 1].item
             items[#items + 1], size = item, size + (item.count or 1)
         end
-        for _, result in ipairs(send(link, { items = items, names = true, task = task }, task == "compare").results) do
+        for _, result in ipairs(send(link, { items = items, task = task }, task == "compare").results) do
             done = done + 1
             list[done].result = result
         end
-    end
-end
-
---- Rejects an import that an older leader would mishandle. Such a leader takes this step for one that lists records.
-local function need_terms(link, what)
-    if not send(link, { needs = what }, true).results then
-        reject("CONFLICT", assert(capabilities.lack({ feature_level = 0 }, "import_terms", what)), capabilities.HINT)
     end
 end
 
@@ -287,7 +278,6 @@ function M.importer(kind, link_for)
     --- With the job of the check, it only previews.
     local function run(ctx, entries, set, stated, job)
         local link, is_preview = link_for(ctx), job ~= nil
-        if entries.needs then need_terms(link, entries.needs) end
         local found = matching.differences(entries, read_records(link), { source = stated.source, set = set,
             can_move = entries.can_move, compare = function(list) send_pairs(link, list, "compare") end })
         local changes, counts = found.changes, found.counts

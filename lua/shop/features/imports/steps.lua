@@ -2,7 +2,6 @@
 --- knows what the old system has changed and what has changed here. Every step may be repeated.
 local audit = require "features.access.audit"
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local likeness_of = require "features.imports.likeness"
 local mark_of = require("features.imports.marks").of
 local old_codes = require "features.tickets.old_codes"
@@ -68,7 +67,7 @@ local function add(tx, writer, key, item)
     local made = writer.add(tx, item.value)
     ---@type ImportRecord
     local record = { digest = item.digest, mark = "", count = item.count, amount = item.amount,
-        currency = item.currency, source = capabilities.has(tx, "entry_sources") and item.source or nil }
+        currency = item.currency, source = item.source }
     local order = orders.last and tx:order(orders.last)
     if order and made == order then -- Taking back deletes the order's ledger, so no other order will do.
         record.order, record.count, record.amount = order.id, #order.tickets, order.price
@@ -141,7 +140,6 @@ local function write_voids(tx, name, items)
         if event and type(item.barcode) == "string" then
             old_codes.add_void(tx, event.id, item.barcode)
         elseif event and item.form then
-            capabilities.need(tx, "import_terms", "the form of a scan")
             old_codes.set_form(tx, event.id, item.form)
         elseif event and name == "bookings" and not old_codes.clear(tx, event, true) then
             break
@@ -172,7 +170,7 @@ local TASKS = {
 local function run_task(tx, task, prefix, items)
     local results = json.list {}
     for i, item in ipairs(items) do
-        local record = capabilities.has(tx, "entry_sources") and tx:get(prefix .. item.key)
+        local record = tx:get(prefix .. item.key)
         results[i] = { code = "OK", likeness = record and task(tx, prefix .. item.key, record, item) or nil }
     end
     return { results = results }
@@ -211,8 +209,7 @@ function M.take_back_again(tx, record)
 end
 
 --- Runs one step that features/imports/runs.lua has sent: it writes `items`, which may be `voids`, returns their
---- `names`, notes the `summary` of an import in the audit trail, or lists the records `after` a key. A step that
---- `needs` a capability does nothing else.
+--- `names`, notes the `summary` of an import in the audit trail, or lists the records `after` a key.
 ---@param tx Tx
 ---@param name string The kind. That of a plugin is PLUGIN/KIND.
 ---@param writer ImportWriter
@@ -220,10 +217,7 @@ end
 ---@return table
 function M.run(tx, name, writer, text)
     local request = read_request(text)
-    if request.needs then
-        capabilities.need(tx, "import_terms", tostring(request.needs))
-        return { results = json.list {} }
-    end
+    if request.needs then return { results = json.list {} } end -- A node of version 0.9.0 asks this before an import.
     if request.items and request.voids then return write_voids(tx, name, request.items) end
     local task = request.items and TASKS[request.task]
     if task then return run_task(tx, task, prefix_of(name), request.items) end

@@ -19,7 +19,6 @@
 ---   \1payment-unpaid:ID                  exists if it has ended without money (from feature level 4)
 ---   \1payment-sweep:TIME                 where attempt_expiry.lua continues at that time
 --- From level 4, a closed attempt has entries in attempt_index.lua in place of its `-order` and `-ref` keys.
-local capabilities = require "engine.capabilities"
 local deadlines = require "features.orders.deadlines"
 local format = require "features.online_payments.attempt_format"
 local index = require "features.online_payments.attempt_index"
@@ -209,7 +208,7 @@ end
 local function store(tx, attempt) tx:set(ATTEMPT_PREFIX .. attempt.payment, format.pack(attempt)) end
 
 local function index_missing(tx, attempt, keep)
-    if (not keep or (attempt.data or {}).missing_at_provider ~= nil) and capabilities.has(tx, "missing_payments") then
+    if not keep or (attempt.data or {}).missing_at_provider ~= nil then
         set_index(tx, MISSING_PREFIX .. attempt.payment, keep and M.is_missing(attempt))
     end
 end

@@ -1,5 +1,4 @@
---- Decides whether a buyer may start a checkout. It reads orders and attempts both as a transaction has them and as
---- responses describe them, so it runs anywhere. A refusal is returned as a code and a message.
+--- Decides whether a buyer may start a checkout. A refusal is returned as a code and a message.
 local M = {}
 
 -- Each attempt extends the hold, so this limits how long a buyer can block seats.
@@ -67,13 +66,12 @@ end
 
 --- Returns a PaymentCheckout for the response of `start-payment`.
 ---@param orders table[]
----@param event_of fun(place: table): { starts_at?: integer }
 ---@return { email?: string, language?: string, starts_at?: integer }
-function M.details(orders, event_of)
+function M.details(orders)
     local contact, earliest = orders[1].contact or {}, nil
     for _, order in ipairs(orders) do
         for _, place in ipairs(order.seats) do
-            local starts_at = event_of(place).starts_at
+            local starts_at = place.event.starts_at
             if starts_at and starts_at < (earliest or math.maxinteger) then earliest = starts_at end
         end
     end

@@ -6,7 +6,7 @@ local M = {}
 ---@param delay_ms integer
 ---@return table data
 ---@return JobOptions options
-function M.job(id, delay_ms) return { payment = id, until_paid = true }, { key = id, delay = delay_ms } end
+function M.job(id, delay_ms) return { payment = id, until_paid = true }, { key = id, delay = delay_ms .. "ms" } end
 
 ---@param tx Tx
 ---@param attempt Attempt

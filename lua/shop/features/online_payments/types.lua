@@ -49,7 +49,7 @@ object("Instalment", "One bank transfer of a payment attempt.", {
     { "amount", "money", "The amount." },
     { "at", "time", "When it was recorded." },
     { "id?", "string", "The `--id` that it was recorded with." },
-    { "bank_day?", "string", "The day on the imported statement. Since version 0.9.0." },
+    { "bank_day?", "string", "The day on the imported statement." },
 })
 
 local LAPSED = { "lapsed?", "boolean", "True if a hold has expired. Its price is then not part of `due`." }

@@ -71,12 +71,13 @@ local fields = shape_of(function(where, list, own)
             conditions[i], field.required_if = CONDITION.check(where .. ".required_if", field.required_if, own), nil
         end
         if pickers.is_picker(field) then
-            if own.is_basic then fail(where, '[%d]: a picker needs the line usher = "0.5"', i) end
             local picker, problem = pickers.read(field, types)
             if not picker then fail(where, "[%d]: %s", i, problem) end
             special[i], types[field[1] or ""], list[i] = picker, field[2], { field[1], "string" }
         elseif type(field) == "table" and field[2] == "int" then
             special[i], field[2] = { type = "number" }, "money"
+        elseif type(field) == "table" and field[2] == "choice" then -- The plugin `invoices` of version 0.9.0 has one.
+            field[2], field.choices = field.choices, nil
         end
         if type(field) == "table" and is_data(field) then defaults[i], field.default = field.default, nil end
     end
@@ -100,7 +101,7 @@ local TYPES = {
     note = { keys = { text = label, status = status }, "text" },
     money = { keys = { amount = integer, currency = currency }, "amount", in_cell = true },
     time = { keys = { at = integer }, "at", in_cell = true },
-    day = { keys = { date = date }, "date", in_cell = true, is_new = true },
+    day = { keys = { date = date }, "date", in_cell = true },
     link = { keys = { text = label, view = view, values = values, order = id, event = id, route = route }, "text",
         in_cell = true },
     form = { keys = { title = label, command = command, values = values, fields = fields, button = label,
@@ -148,7 +149,6 @@ local function block(where, value, own)
     if type(value) ~= "table" or value[1] == nil then return label.check(where, value) end
     local kind = TYPES[value[1]]
     if not kind then fail(where, "unknown type '%s'%s", tostring(value[1]), did_you_mean.hint(value[1], TYPES)) end
-    if kind.is_new and own.is_basic then fail(where, 'a %s needs the line usher = "0.5"', value[1]) end
     local out = kind.shape.check(where, value, own)
     out.type, out[1] = value[1], nil
     for _, key in ipairs(kind) do
@@ -166,8 +166,7 @@ end
 
 --- Returns the blocks of a view as plain data, or raises an error that names the invalid one. `list` is modified.
 ---@param list any
----@param own { commands: table<string, true>, menu: table<string, true>, is_basic: boolean } The plugin's commands and
---- views by name, and whether it lacks `more_views`.
+---@param own { commands: table<string, true>, menu: table<string, true> } The plugin's commands and views by name.
 ---@param place string
 ---@return table[]
 function M.read(list, own, place)

@@ -1,6 +1,5 @@
 --- A view is a plugin's command whose response the staff page draws (docs/sell/plugins.md). No code of the plugin
 --- reaches the browser, so a view cannot use the login of the person who opens it.
-local behaviours = require "base.behaviours"
 local is_label = require("engine.questions").is_label
 local labels = require "base.labels"
 local shapes = require "base.shapes"
@@ -45,18 +44,11 @@ local function argument_names(command)
     return names
 end
 
-local function read_view(command, usher)
+local function read_view(command)
     local function fail(text, ...) error(("command '%s': view: %s"):format(command.name, text:format(...)), 0) end
     local view = command.view
-    local function lacks(name) return not behaviours.has(usher, name) end
-    if lacks "views" then fail 'it needs the line usher = "0.4"' end
     if type(view) ~= "table" then fail 'write { place = "menu", title = "Members" }' end
     shapes.need(VIEW, ("command '%s': view:"):format(command.name), view)
-    if lacks "more_views" and (view.place == "tasks" or view.place == "search") then
-        fail('the place %s needs the line usher = "0.5"', view.place)
-    end
-    if view.place == "none" and lacks "unplaced_views" then fail 'the place none needs the line usher = "0.6"' end
-    if lacks "more_views" and view.group ~= nil then fail 'a group needs the line usher = "0.5"' end
     return { command = command.name, place = view.place, title = view.title, group = view.group,
         takes = argument_names(command) }
 end
@@ -69,7 +61,7 @@ function M.collect(definition, commands)
     definition.views = json.list {}
     for _, command in ipairs(commands) do
         if command.view ~= nil then
-            table.insert(definition.views, read_view(command, definition.usher))
+            table.insert(definition.views, read_view(command))
             command.view, command.access = nil, command.access or "operator"
             command.staff_role = command.staff_role or command.access == "operator" and "manager" or nil
             if command.kind ~= "node" then command.read = command.read or "linearizable" end
@@ -81,7 +73,7 @@ end
 ---@param definition table
 ---@param copy fun(value: any): any Returns a deep copy without functions and metatables.
 function M.wrap(definition, copy)
-    local own = { commands = {}, menu = {}, is_basic = not behaviours.has(definition.usher, "more_views") }
+    local own = { commands = {}, menu = {} }
     local by_name = {}
     for _, list in ipairs { definition.commands, definition.node_commands } do
         for _, command in ipairs(list) do own.commands[command.name], by_name[command.name] = true, command end

@@ -1,6 +1,5 @@
 --- Gives a ticket that gets another type the price which that type had at the ticket's sale, for the date and the
 --- category that were bought. Staff's first change of a ticket stores these in the order field `sold_as`.
-local capabilities = require "engine.capabilities"
 local date_prices = require "features.price_data.date_prices"
 local former_prices = require "features.price_data.former_prices"
 local price_lists = require "features.price_data.price_lists"
@@ -119,7 +118,6 @@ end
 ---@param is_free boolean
 ---@return KeptTerms?
 function M.keep(tx, order, tickets, is_free)
-    if not capabilities.has(tx, "sold_terms") then return nil end
     local before, terms, stored = tickets_of(order), tx:terms(order), tx:order_field(order, FIELD) or {}
     local rows, prices, categories, known, entries = {}, {}, {}, {}, nil
     local is_usual

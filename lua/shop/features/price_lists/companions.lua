@@ -39,7 +39,7 @@ end
 
 --- It also judges `confirm` and `keep`, because a buyer can release or cancel the wheelchair space. Staff may.
 M.rule = policy.rule {
-    name = "companion_ticket", on = { "take", "reseat", "confirm" },
+    name = "companion_ticket", on = { "take", "reseat", "confirm", "keep" },
     check = function(tx, ask)
         local sold = stages.as_sold(ask)
         local place = M.alone(tx, ask.seats) or sold ~= ask and M.alone(tx, sold.seats)
@@ -49,6 +49,5 @@ M.rule = policy.rule {
             hint = "add a wheelchair space, or choose another ticket type" }
     end,
 }
-M.rule.on.keep = true -- The profile's `lua` may supply an older engine/policy.lua, which would reject this verb.
 
 return M

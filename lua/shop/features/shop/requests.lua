@@ -14,7 +14,7 @@ local M = {}
 ---@field args? string[] The arguments and options that a guest may pass. All others are rejected. With
 --- `"dry-run"`, which needs `order`, the shop shows the amounts of a dry run before the guest confirms the form.
 ---@field bounds? table<string, GuestBounds> The range of each `int` or `money` argument of a command that writes. By
---- default, a guest cannot pass a negative number if the code declares `usher = "0.5"`. Other callers have no bounds.
+--- default, a guest cannot pass a negative number. Other callers have no bounds.
 ---@field customer? string The argument, of type `customer`, that receives the guest's customer ID.
 ---@field order? string The argument that must be the guest's own order. The transaction checks this.
 ---@field held? boolean That order must be a hold.

@@ -4,7 +4,6 @@
 ---   \1new-day:TIME EVENT BEFORE   { event, before, after }: the orders up to `after` have no older check-in
 local admissions = require "engine.admissions"
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local door_lists = require "features.tickets.door_lists"
 local doors = require "features.tickets.doors"
 local scans = require "features.tickets.scans"
@@ -59,7 +58,7 @@ end
 ---@param previous? integer The former start.
 function M.begin(tx, event, previous)
     local start = event.starts_at
-    if not (start and previous and capabilities.has(tx, "new_day")) or start < tx.now - SAME_VISIT_MS then return end
+    if not (start and previous) or start < tx.now - SAME_VISIT_MS then return end
     local day = start_of_day(event, start)
     local is_same_day = math.abs(day - start_of_day(event, previous)) < SAME_VISIT_MS -- The clocks may have changed.
     if is_same_day or math.abs(start - previous) < SAME_VISIT_MS then return end

@@ -3,7 +3,6 @@
 ---   \1old-seats:ORDER    { [EVENT] = { at, from, to } }: the labels before and after the last change that altered any
 ---   \1old-seats-batch:EVENT XX    { at, orders }: the same for the orders whose IDs end in XX. A
 ---                        large change has no time to write a key for each order, so the leader does that afterward.
-local capabilities = require "engine.capabilities"
 local stored = require "features.tickets.stored"
 
 local M = {}
@@ -59,11 +58,10 @@ end
 
 --- Prepares `keep_packed`. It reads no state, so a computation can call it.
 ---@param rows ChangedSeats[]
----@param may_batch boolean Whether the cluster has the capability "old_seat_batches".
 ---@return string packed As "<s4" of `string.pack`, the JSON of the rows that get their own keys, and then each batch's
 --- ending and the JSON of its orders.
-function M.pack(rows, may_batch)
-    local in_batches, singles, batches, seats = #rows > UNBATCHED_ORDERS_MAX and may_batch, json.list(), {}, {}
+function M.pack(rows)
+    local in_batches, singles, batches, seats = #rows > UNBATCHED_ORDERS_MAX, json.list(), {}, {}
     for _, row in ipairs(rows) do
         local ending = row.id:sub(-2)
         seats[ending] = (seats[ending] or 0) + #row.from
@@ -92,14 +90,6 @@ function M.keep_packed(tx, event, packed)
         ending, orders, position = string.unpack("<s4s4", packed, position)
         tx:set_json(batch_prefix(event.id) .. ending, ('{"at":%d,"orders":%s}'):format(tx.now, orders))
     end
-end
-
---- For copies of the released `change-hall`.
----@param tx Tx
----@param event Event
----@param rows ChangedSeats[]
-function M.keep_all(tx, event, rows)
-    M.keep_packed(tx, event, M.pack(rows, capabilities.has(tx, "old_seat_batches")))
 end
 
 ---@param tx Tx

@@ -20,11 +20,11 @@
 --- The argument of `tx:import_order`.
 ---@class ImportedSale
 ---@field tickets ImportedTicket[] The tickets.
----@field types? string[] Ticket types to recognize besides those of the price lists. It needs version 0.7.0.
+---@field types? string[] Ticket types to recognize besides those of the price lists.
 ---@field line? { text: string, source: string } The line that makes up the difference to the tickets' usual prices, as
---- for a series. A ticket keeps it until it moves to another date or price. It needs version 0.8.0.
+--- for a series. A ticket keeps it until it moves to another date or price.
 ---@field booked_at? integer When they were sold.
----@field owed? integer How much of their prices is still to be paid. It needs version 0.6.0.
+---@field owed? integer How much of their prices is still to be paid.
 ---@field reference? string The other system's number of the order.
 ---@field name? string The buyer's name.
 ---@field email? string The buyer's address.

@@ -26,6 +26,7 @@ local TURNS, FOCUSED_SEASONS = 200, 12
 ---@field findings SeasonFinding[]
 ---@field known table<string, true> The kinds of the findings.
 ---@field note? fun(text: string) Receives a line after each season.
+---@field accepts_comps? boolean Whether replayed moves may pay with the method `comp`, which stored orders have.
 ---@field turns integer
 ---@field seconds number
 local Seasons = {}
@@ -58,6 +59,7 @@ end
 function Seasons:replay(list, law)
     local season = Season.new { parts = self.parts, laws = law and { [law] = self.laws[law] } or self.laws,
         accept = self.accept }
+    season.house.accepts_comps = self.accepts_comps
     return sequences.replay(season, list, season.play), season
 end
 

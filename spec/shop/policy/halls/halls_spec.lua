@@ -36,7 +36,7 @@ local function book(h, seats) return h:grants("book film-1 ann " .. seats).order
 local FIND = [[return policy { commands = { command { name = "find", access = "admin", run = function(tx)
     tx:allow(100000000)
     require("features.halls.seat_proposal").compute(tx, tx:chart_encoded "one", tx:chart_encoded "two",
-        tx:occupants(tx:event "final"), '{"chart":"two","unusable":{},"settled":{},"may_batch":true}')
+        tx:occupants(tx:event "final"), '{"chart":"two","unusable":{},"settled":{}}')
     return {}
 end } } }]]
 

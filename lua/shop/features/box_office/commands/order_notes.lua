@@ -37,7 +37,7 @@ return {
             NOTFOUND = "The order does not exist.",
             LIMIT = "The order already has 20 notes.",
             EXPIRED = "The hold has expired.",
-            CONFLICT = "The order has ended, or a node runs a version before 0.4.0.",
+            CONFLICT = "The order has ended.",
         },
         run = add_note, again = notes_of,
     },

@@ -121,7 +121,6 @@ return command {
     errors = {
         BADARG = "The seat is not a numbered seat of the event. For standing places, use `block`.",
         NOTFOUND = "The event or the seat does not exist.",
-        CONFLICT = "A node runs a version before 0.4.0.",
     },
     run = withdraw_seat,
     again = function(_, req)

@@ -1,7 +1,6 @@
 --- The command `change-hall`, which moves a date with all of its orders to another chart.
 local audit = require "features.access.audit"
 local broken_seats = require "features.box_office.broken_seats"
-local capabilities = require "engine.capabilities"
 local change = require "features.halls.change"
 local halls = require "features.halls.halls"
 local notices = require "features.halls.notices"
@@ -17,7 +16,6 @@ local function check_event(tx, event, chart)
 end
 
 local function change_hall(tx, req)
-    capabilities.need(tx, "halls", "change-hall")
     local event, production = req.event, productions.of_event(tx, req.event)
     local old_chart, chart = event.chart, halls.need_chart(tx, req.hall, production and production.chart)
     check_event(tx, event, chart)

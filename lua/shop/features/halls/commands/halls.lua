@@ -1,6 +1,5 @@
 --- The commands that name and list halls, and find overlapping dates.
 local audit = require "features.access.audit"
-local capabilities = require "engine.capabilities"
 local date_patterns = require "features.productions.date_patterns"
 local fold = require("base.codecs").fold
 local halls = require "features.halls.halls"
@@ -16,7 +15,6 @@ local function list_halls(tx)
 end
 
 local function set_hall(tx, req)
-    capabilities.need(tx, "halls", "set-hall")
     if (utf8.len(req.name) or math.huge) > NAME_CHARACTERS_MAX or req.name:find "%c" then
         deny { code = "BADARG",
             message = ("a hall's name is one line of up to %d characters"):format(NAME_CHARACTERS_MAX) }
@@ -67,7 +65,6 @@ return {
         errors = {
             BADARG = "The name is too long.",
             NOTFOUND = "The chart does not exist.",
-            CONFLICT = "A node runs a version before 0.6.0.",
             LIMIT = "1,000 charts have a hall.",
         },
         run = set_hall,

@@ -88,8 +88,7 @@ local SALE_ERRORS = {
     TAKEN = "Too few of an item are left.",
     DENIED = "An item's event is closed, or a hook rejects the request.",
     TOOBIG = "The order would have more than 50 lines of items, or more than 100 gift cards.",
-    CONFLICT = "A currency or a price differs, the order has ended or is being paid, or a node runs a version before "
-        .. "0.4.0.",
+    CONFLICT = "A currency or a price differs, or the order has ended or is being paid.",
 }
 
 return {
@@ -107,8 +106,7 @@ return {
         errors = {
             BADARG = "The ID or a field is invalid. The error's `field` names it.",
             NOTFOUND = "The event does not exist.",
-            CONFLICT = "More than the stock is held or sold, no event accepts gift cards, or a node runs a version "
-                .. "before 0.4.0.",
+            CONFLICT = "More than the stock is held or sold, or no event accepts gift cards.",
         },
         run = set_item,
         again = function(tx, req) return catalogue.need(tx, req.id) end,

@@ -72,7 +72,6 @@ local function sell_package(tx, req)
 end
 
 local ID = { "id", "string", means = "package", help = "the package's ID" }
-local OLD_NODE = "a node runs a version before 0.4.0."
 
 return {
     command {
@@ -86,7 +85,6 @@ return {
             help = "the `name`, the `dates` or a `production`, and the `price`" } },
         errors = {
             BADARG = "The ID or the definition is invalid. The error's `field` says where.",
-            CONFLICT = "A node runs a version before 0.4.0.",
         },
         run = set_package,
         again = function(tx, req) return describe(req.id, need_package(tx, req.id)) end,
@@ -148,7 +146,7 @@ return {
             LIMIT = "The request exceeds a limit of the policy.",
             DENIED = "A rule rejects the request, an event is closed, or the package has no price for a seat.",
             TOOBIG = "The order would have more than 1,000 tickets, or too many fees and taxes.",
-            CONFLICT = "A date is over, called off or removed, the price differs from `--price`, or " .. OLD_NODE,
+            CONFLICT = "A date is over, called off or removed, or the price differs from `--price`.",
         },
         run = overrides.wrap(sell_package),
     },

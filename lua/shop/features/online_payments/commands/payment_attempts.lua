@@ -1,7 +1,6 @@
 --- The commands for online payments: start-payment, set-payment, settle, expire-payment, payment, payments and
 --- latest-payment.
 local attempts = require "features.online_payments.attempts"
-local capabilities = require "engine.capabilities"
 local checkout_rules = require "features.online_payments.checkout_rules"
 local confirmation = require "features.online_payments.confirmation"
 local helpers = require "engine.order_helpers"
@@ -98,8 +97,6 @@ local function check_payable(tx, order, amount, currency, is_counted)
     end
 end
 
-local function event_of(place) return place.event end
-
 local function refuse(code, message)
     if code then reject(code, message) end
 end
@@ -129,7 +126,7 @@ end
 --- to reuse if there is one.
 local function check_checkout(tx, req)
     local earlier = attempts.list(tx, { order = req.orders[1].id })
-    local details, reused = checkout_rules.details(req.orders, event_of), checkout_rules.reusable(earlier, req, tx.now)
+    local details, reused = checkout_rules.details(req.orders), checkout_rules.reusable(earlier, req, tx.now)
     if not reused then
         refuse(checkout_rules.refusal_of_attempt(earlier, details.starts_at,
             req.slow and tx.now + (req.ttl or TTL_DEFAULT_MS) or nil))
@@ -182,7 +179,6 @@ local function start_payment(tx, req)
     elseif req.requeue and not req.rate or req.slower and not req.requeue then
         reject("BADARG", "--requeue needs --rate, and --slower needs --requeue")
     end
-    capabilities.need(tx, "payment_requeue", req.requeue and "--requeue")
     if req.checkout then
         need_bookable(tx, req)
     elseif req.customer or req.slow then
@@ -232,7 +228,7 @@ local function started_attempt(tx, req)
     end
     if not (newest and req.checkout) then return newest and response_of(newest) end
     return started_response(tx, req, checkout_rules.reusable(earlier, req, tx.now) or newest,
-        checkout_rules.details(req.orders, event_of))
+        checkout_rules.details(req.orders))
 end
 
 --- Returns whether a dispute is new, has grown or has begun to take money, so that staff must look at it again.
@@ -373,7 +369,6 @@ local function list_payments(tx, req)
         reject("BADARG", "give only one of an order, --open, --unmatched, --disputed, --missing and --test")
     end
     if req.open then check_provider(req.open) end
-    capabilities.need(tx, "missing_payments", req.missing and "--missing")
     if not has_order_or_provider and tx.user.access == "client" then
         reject("NOPERM", "only an operator can list all payment attempts", "name an order, or a provider with --open")
     end

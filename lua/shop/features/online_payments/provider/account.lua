@@ -1,7 +1,6 @@
 --- Notices that a provider does not know a checkout which it has created, usually because the key is now that of
 --- another account. The buyer can still pay there, so the attempt gets a mark for `doctor`.
 local mode = require "features.online_payments.provider.mode"
-local support = require "node.scripts.cluster_support"
 
 local M = {}
 
@@ -18,7 +17,6 @@ end
 
 --- Adds a job that asks again about each marked attempt, because the former key may be back.
 function M.ask_again(ctx)
-    if not (support.has "missing_payments" and support.has_option("usher:payments", "missing")) then return end
     for attempt in ctx.usher.each("payments", { missing = true }) do
         local id = attempt.payment
         if attempt.provider == ctx.name then

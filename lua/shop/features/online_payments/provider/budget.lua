@@ -19,7 +19,7 @@ local next_request = setmetatable({}, { __mode = "k" }) -- For each provider, wh
 ---@param reference string The provider's ID of any checkout or payment.
 ---@return boolean
 function M.is_busy(ctx, reference)
-    local attempt = steps.rate(ctx) and ctx.usher.payment { reference, provider = ctx.name, checkout = true }
+    local attempt = limits.per_second(ctx) and ctx.usher.payment { reference, provider = ctx.name, checkout = true }
     return attempt and attempt.checkout.is_busy or false
 end
 
@@ -27,7 +27,7 @@ end
 ---@param attempt table A response of `payment`.
 ---@return PluginContext
 function M.for_question(ctx, attempt)
-    if not steps.rate(ctx) then return ctx end
+    if not limits.per_second(ctx) then return ctx end
     local function await_turn() return steps.await_question(ctx, attempt, M.BUYER_WITHIN_MS) end
     return pacing.with_rules(ctx, { await_turn = await_turn })
 end
@@ -36,7 +36,7 @@ end
 ---@param has_turn boolean
 ---@return PluginContext
 function M.for_checkout(ctx, has_turn)
-    return pacing.with_rules(ctx, { may_send = function() return has_turn or not steps.rate(ctx, true) end })
+    return pacing.with_rules(ctx, { may_send = function() return has_turn or not limits.per_second(ctx, true) end })
 end
 
 local function put_off(job, delay_ms) job:repeat_after(delay_ms * (256 + crypto.random(1):byte()) // 512 .. "ms") end
@@ -59,7 +59,7 @@ end
 ---@param reference? string Without one, the job has nothing to ask the provider.
 ---@return boolean
 function M.admits(provider, ctx, job, reference)
-    local rate = steps.rate(ctx)
+    local rate = limits.per_second(ctx)
     if not (rate and reference) then return true end
     if M.is_busy(ctx, reference) then
         put_off(job, ctx.settings.poll)

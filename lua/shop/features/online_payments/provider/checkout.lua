@@ -18,7 +18,7 @@ local OUTAGE_ATTEMPTS = 1000
 local START_TRIES_MAX, START_MS_MAX = 3, 3000
 local TURN_MS_MAX = turns.NEAR_MS -- A buyer whose turn is further away is told to ask again.
 local RETRY_MS_MIN = 250
-local RETURN_MS = 3000 -- How long after a provider's webhook its buyer has usually returned.
+local RETURN_DELAY = "3s" -- How long after a provider's webhook its buyer has usually returned.
 local HTTP_STATUSES = { BADARG = 400, DENIED = 403, NOTFOUND = 404, CONFLICT = 409, LIMIT = 409, TAKEN = 409,
     EXPIRED = 410, BUSY = 429 }
 
@@ -78,7 +78,7 @@ end
 --- Returns the payment attempt whose ID is in the URL path, if it is for the guest's own order. Otherwise returns nil
 --- and an error response.
 local function guests_attempt(ctx, req)
-    local attempt, message, code = steps.progress(ctx, req.params.payment)
+    local attempt, message, code = ctx.usher.payment { req.params.payment, checkout = true }
     local owner = attempt and attempt.provider == ctx.name and attempt.checkout.customer
     if owner and (owner == req.guest or (req.guests or {})[owner]) then return attempt end
     return nil, lookup_failed(ctx, message, code)
@@ -92,8 +92,8 @@ local function checkout_details(provider, ctx, req, attempt, buyer)
         description = "Tickets " .. attempt.parts[1].order,
         webhook_url = ("%s/x/%s/webhook"):format(req.site, ctx.name),
         return_url = ("%s/x/%s/return/%s"):format(req.site, ctx.name, attempt.payment),
-        allow_slow = provider.slow_ms ~= nil and ctx.settings.slow_methods == true
-            and ctx.now() + provider.slow_ms <= (buyer.starts_at or math.maxinteger) }
+        allow_slow = provider.slow_for_ms ~= nil and ctx.settings.slow_methods == true
+            and ctx.now() + provider.slow_for_ms <= (buyer.starts_at or math.maxinteger) }
 end
 
 local is_down = setmetatable({}, { __mode = "k" }) -- Whether the last `start` of each provider raised an error.
@@ -128,7 +128,7 @@ local function try_start(provider, ctx, attempt, details, has_turn)
             is_forbidden = pacing.was_forbidden(view) }
         local pause_ms = math.max(pacing.retry_pause(try), failure.pause_ms or 0)
         if failure.pause_ms then
-            local needs_turn = not has_turn and steps.rate(ctx, true)
+            local needs_turn = not has_turn and limits.per_second(ctx, true)
             if was_refused or needs_turn or ctx.now() + pause_ms > deadline then return failure end
             was_refused = true
         elseif is_down[provider] or try >= START_TRIES_MAX or ctx.now() > deadline then
@@ -161,7 +161,7 @@ local function create_checkout(provider, ctx, req, attempt)
     if outcome.pause_ms then
         limits.assume_limit(ctx)
         if has_turn then ctx.log.warn("the provider allows fewer checkouts a second: " .. tostring(outcome.reason)) end
-        if steps.rate(ctx, true) then return nil, { pause_ms = outcome.pause_ms, had_turn = has_turn } end
+        if limits.per_second(ctx, true) then return nil, { pause_ms = outcome.pause_ms, had_turn = has_turn } end
     end
     local started = outcome.started
     if not started then
@@ -171,10 +171,7 @@ local function create_checkout(provider, ctx, req, attempt)
         if not outcome.is_reached then return provider_unavailable(provider, ctx, outcome.reason) end
         return not attempt.already and problem("DENIED", outcome.message) or nil
     end
-    local is_noted, is_test = pcall(function()
-        if not buyer.is_polled then sync.start_polling(ctx, attempt.payment) end
-        return mode.publish(provider, ctx, started.test)
-    end)
+    local is_noted, is_test = pcall(mode.publish, provider, ctx, started.test)
     if not is_noted then return command_failed(ctx, "INTERNAL", is_test, "NOTREADY") end
     local stored, message, code = ctx.usher.set_payment { attempt.payment, reference = started.reference,
         data = { url = started.url, instructions = started.instructions, slow = details.allow_slow or nil,
@@ -201,7 +198,6 @@ local function pay(provider, ctx, req)
     local deadline = ctx.now() + pacing.RETRIES_MS_MAX
     local response
     repeat
-        if wanted.refusal and not steps.can_requeue() then return not_yet(TURN_MS_MAX + wanted.refusal.pause_ms) end
         local attempt, message, code = steps.start(ctx, wanted)
         if code == "BUSY" and wanted.refusal then return not_yet(turns.WAIT_MS_MAX // 10) end
         -- A guest must not learn whether another guest's order exists.
@@ -250,7 +246,7 @@ local function ask_for_buyer(provider, ctx, attempt)
         local synced, why, pause_ms = limits.try(ctx, sync.attempt, provider, ctx, attempt)
         if synced then return true end
         if pause_ms then limits.assume_limit(ctx) else provider_unavailable(provider, ctx, why) end
-        if not steps.rate(ctx) then return true end
+        if not limits.per_second(ctx) then return true end
     end
     local id = attempt.payment
     return (pcall(ctx.enqueue, ctx, "poll", { payment = id, notified = true }, { key = "return " .. id }))
@@ -286,7 +282,7 @@ local function webhook(provider, ctx, req)
     end
     local id, is_paid = attempt.payment, attempt.received ~= nil
     local data = { payment = id, returns = is_paid or nil, notified = not is_paid or nil, since = ctx.now() }
-    ctx:enqueue("poll", data, { delay = RETURN_MS })
+    ctx:enqueue("poll", data, { delay = RETURN_DELAY })
     return { body = "Received." }
 end
 

@@ -3,12 +3,11 @@
 local lost = require "features.online_payments.provider.lost"
 local mode = require "features.online_payments.provider.mode"
 local returns = require "features.online_payments.provider.returns"
-local support = require "node.scripts.cluster_support"
 local sync = require "features.online_payments.provider.sync"
 
 local M = {}
 
-local HOUR_MS, DAY_MS = 3600000, 86400000
+local DAY_MS = 86400000
 local LOST = "the buyer has paid, but Usher has no order; "
 local BY_HAND = "refund the payment in the provider's dashboard, and ask the buyer to book again"
 
@@ -71,7 +70,7 @@ end
 ---@return "here"|"elsewhere"|"unknown"
 local function origin_of(ctx, payment)
     local found, message, code = ctx.usher.payment { payment.attempt, origin = true }
-    assert(found or code == "BADARG", message) -- A policy's copy of the command may lack the option.
+    assert(found or code == "BADARG", message) -- The ID comes from the provider, and may be malformed.
     return found and (found.retired and "elsewhere" or found.origin) or "unknown"
 end
 
@@ -197,10 +196,9 @@ end
 
 --- A checkout that a restore has lost can still be paid, and its webhook is ignored. So a job looks again later.
 local function start_watch(provider, ctx, from)
-    if not support.has "lost_payment_watch" then return end
-    local lasts_ms = provider.slow_ms and ctx.settings.slow_methods and provider.slow_ms or 0
+    local lasts_ms = ctx.settings.slow_methods and provider.slow_for_ms or 0
     ctx:enqueue("poll", { lost_from = math.max(from, ctx.now() - 2 * DAY_MS), ends_at = ctx.now() + lasts_ms },
-        { key = "lost", delay = HOUR_MS })
+        { key = "lost", delay = "1h" })
 end
 
 --- Returns a handler of the job `poll` that runs the job of start_watch itself, and passes on all others. That job
@@ -218,7 +216,7 @@ function M.with_watch(provider, poll)
             end
             goes_on = goes_on or row.difference ~= nil -- Its refund is pending, and can still fail.
         end
-        if goes_on then job:repeat_after(DAY_MS // 2) end
+        if goes_on then job:repeat_after "12h" end
     end
 end
 

@@ -32,7 +32,7 @@ function M.follow_expiry(provider, ctx, attempt, state)
     if state.processing and not data.processing then
         assert(ctx.usher.set_payment { attempt.payment, data = { processing = true } })
     end
-    local is_quick = provider.slow_ms and not data.slow and not state.processing
+    local is_quick = provider.slow_for_ms and not data.slow and not state.processing
     local expires_at = math.min(state.expires_at or state.processing and math.maxinteger or 0,
         attempt.started_at + (is_quick and QUICK_ATTEMPT_MS_MAX or ATTEMPT_MS_MAX))
     if expires_at > math.max(attempt.expires_at, ctx.now()) + EXTENSION_MS_MIN then
@@ -184,9 +184,6 @@ end
 
 --- Adds a job for each standing chargeback, because not every provider sends a webhook when one is reversed.
 local function watch_disputes(ctx)
-    local first_page, message, code = ctx.usher.payments { disputed = true }
-    if code == "BADARG" then return end -- A policy's copy of the command may lack the option.
-    if #assert(first_page, message) == 0 then return end
     for attempt in ctx.usher.each("payments", { disputed = true }) do
         local since = attempt.data.dispute.since
         if attempt.provider == ctx.name and ctx.now() < since + DISPUTE_MS_MAX then

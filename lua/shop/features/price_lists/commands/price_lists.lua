@@ -1,6 +1,5 @@
 --- The commands that manage price lists: set-price-list, price-list, price-lists, remove-price-list and preview-prices.
 local audit = require "features.access.audit"
-local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 
 local function lists() return require "features.price_data.price_lists" end
@@ -157,15 +156,6 @@ local function check_currency(tx, id, currency)
     end
 end
 
---- Rejects a list with fields that an older node would ignore, while the cluster may have such a node.
-local function check_level(tx, list)
-    capabilities.need(tx, "full_price_names", list.full_price_name and "a name for the full price")
-    for _, kind in ipairs(list.types) do
-        capabilities.need(tx, "timed_sales", (kind.to or kind.quota) and "a ticket type with an end or a quota")
-    end
-    for _, fee in ipairs(list.fees) do capabilities.need(tx, "timed_sales", fee.channel and "a fee with a channel") end
-end
-
 --- Implements `set-price-list`, which creates or replaces a list together with its promotion codes.
 local function set_list(tx, req)
     -- An ID must not contain control characters, whitespace or any of * , / : =, and must not start with "-".
@@ -176,7 +166,6 @@ local function set_list(tx, req)
     local old = lists().get(tx, req.id)
     local old_codes = codes_of(tx, req.id, old)
     check_currency(tx, req.id, list.currency)
-    check_level(tx, list)
     list.changed_at = tx.now
     if #json.encode(list) > RECORD_BYTES_MAX then
         deny { code = "TOOBIG", message = ("a price list can have at most %d KiB"):format(RECORD_BYTES_MAX // 1024) }

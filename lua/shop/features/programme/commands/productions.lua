@@ -1,7 +1,6 @@
 --- The commands that add, change and remove productions, and add performances ("dates") to them.
 local audit = require "features.access.audit"
 local broken_seats = require "features.box_office.broken_seats"
-local capabilities = require "engine.capabilities"
 local code_data = require "features.codes.code_data"
 local date_patterns = require "features.productions.date_patterns"
 local date_prices = require "features.price_data.date_prices"
@@ -101,7 +100,6 @@ end
 local function read_options(tx, req, production)
     read_details(req, production)
     read_sale_dates(req, production)
-    capabilities.need(tx, "timed_sales", production.online_after and "an online sale after the start")
     if req.text then
         local forbidden = "[\0-\8\11\12\14-\31]" -- Control characters other than tabs and line breaks.
         productions.set_text(tx, production.id, checked_text("text", req.text, TEXT_CHARACTERS_MAX, forbidden))

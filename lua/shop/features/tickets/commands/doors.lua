@@ -63,7 +63,7 @@ local function sync(tx, req)
             out.scan_form = require("features.tickets.old_codes").form(tx, req.event.id)
             out.reentry_ms = require("features.tickets.reentry").wait_ms(tx)
             local _, takes = tx:replacement "admit" -- Such a device sends --tap, which a policy's `admit` may lack.
-            out.takes_counts = require("engine.capabilities").has(tx, "door_counts") and (not takes or takes.tap) or nil
+            out.takes_counts = not takes or takes.tap or nil
         end
         if req.step == "leave" then doors().vacate(plan, door) end
     end

@@ -11,7 +11,6 @@ local function set(tx, req)
     if req.minutes and (not minutes or minutes < 0 or minutes > MINUTES_MAX) then
         deny { code = "BADARG", message = ("--minutes needs `on`, and a number from 0 to %d"):format(MINUTES_MAX) }
     end
-    require("engine.capabilities").need(tx, "door_reentry", "the setting for re-entry")
     local before = show(tx).minutes
     if minutes ~= before then
         tx:set(require("features.tickets.stored").reentry.key, minutes and minutes * MINUTE_MS)
@@ -42,7 +41,6 @@ return {
         options = { { "minutes", "int", help = "the wait after a ticket's last check-in; defaults to 0" } },
         errors = {
             BADARG = "`--minutes` is out of range, or given with `off`.",
-            CONFLICT = "A node is older than 0.6.0.",
         },
         run = set,
         again = show,
