@@ -70,20 +70,12 @@ describe("the mail about an order", function()
         end
     end)
 
-    it("says what is free of charge, and has no total if all is", function()
+    it("has no total if the order is free of charge", function()
         local house = new_house()
         house:grants { "add-guests", "1", "Ann, 2, ann@example.org" }
         local text = only_mail(house).text
         assert_has(text, "This order is free of charge.")
         assert.is_nil(text:find("€", 1, true))
-
-        local order = house:grants "hold 1 bob A3".id
-        house:grants { "set-contact", order, "--email", "bob@example.org" }
-        house:grants(("pay %s 500 --method comp"):format(order))
-        house:grants(("confirm %s --method card"):format(order))
-        text = only_mail(house).text
-        assert_has(text, "Total: €25.00")
-        assert_has(text, "Of this, free of charge: €5.00")
     end)
 
     it("names the type of cancelled standing tickets", function()

@@ -183,7 +183,7 @@ describe("changing the date", function()
 
     it("moves a complimentary ticket to a cheaper date without promising a refund", function()
         local house, ann = new_house()
-        ann:grants(("change-date %s 2"):format(house:grants("book 1 ann A3 --method comp").id), { refund = 0 })
+        ann:grants(("change-date %s 2"):format(house:grants "sell 1 ann A3 --waive-price".id), { refund = 0 })
     end)
 
     it("does not count a difference as paid or refunded elsewhere", function()

@@ -81,7 +81,7 @@ local function stop_at(c, tickets)
         end,]]):format(tickets))
     assert(count == 1)
     c:must(1, "deploy-policy", json.encode { ["steps.lua"] = source,
-        ["policy.lua"] = 'return policy { usher = "0.5", commands = { require "steps" } }' })
+        ["policy.lua"] = 'return policy { commands = { require "steps" } }' })
 end
 
 local function booked_at_events(c, node)

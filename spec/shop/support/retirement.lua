@@ -36,7 +36,7 @@ function M.new(options)
         c:faults(1, ("clock %d wall\n"):format(os.time { year = year, month = month, day = day } - os.time()))
     end
     function c.reports(from, to)
-        local all = { liabilities = c.line("liabilities --on %s", to) }
+        local all = { liabilities = c.line("liabilities --day %s", to) }
         for _, report in ipairs(REPORTS) do all[report] = c.line("%s --from %s --to %s", report, from, to) end
         return all
     end

@@ -155,8 +155,8 @@ describe("reports from bills", function()
         c:must(1, "refund", order, "1500")
         book("vat", "A20", "--code", "CARD")
         assert.same({ "EUR 1000 2500 3500" }, liabilities())
-        assert.same({ "EUR 5000 4000 9000" }, liabilities("--on", os.date("!%Y-%m-%dT%H:%M:%SZ", second)))
-        assert.same({}, liabilities("--on", "2025-01-01"))
+        assert.same({ "EUR 5000 4000 9000" }, liabilities("--day", os.date("!%Y-%m-%dT%H:%M:%SZ", second)))
+        assert.same({}, liabilities("--day", "2025-01-01"))
         assert.matches(",EUR,10.00,25.00,35.00,", select(2, web:get(1, "/v1/reports/liabilities.csv")), 1, true)
     end)
 
@@ -184,7 +184,7 @@ describe("reports from bills", function()
         for _, words in ipairs {
             { "tax", "--by", "category" }, { "journal", "--after", "x" }, { "journal", "--limit", "1001" },
             { "journal", "--after", ("9"):rep(30) .. ".1" }, { "journal", "--csv", "--limit", "5" },
-            { "liabilities", "--on", "2999-01-01" }, { "liabilities", "--on", "soon" },
+            { "liabilities", "--day", "2999-01-01" }, { "liabilities", "--day", "soon" },
         } do
             local _, message = c:call(1, table.unpack(words))
             assert.equal("BADARG", message and message:match "%u+", table.concat(words, " "))
@@ -194,7 +194,7 @@ describe("reports from bills", function()
 
     it("add their totals on request", function()
         add_event("summed", "vat")
-        for i, method in ipairs { "cash", "card", "comp" } do book("summed", "A" .. i, "--method", method) end
+        for i, method in ipairs { "cash", "card", "card" } do book("summed", "A" .. i, "--method", method) end
         local function totals(fields, name, ...)
             local rows = {}
             for _, row in ipairs(report(name, "--event", "summed", "--totals", ...)) do
@@ -204,12 +204,12 @@ describe("reports from bills", function()
         end
         assert.same({ "currency 3 12000 2400" }, totals("tickets gross tickets_tax", "sales", "--by", "type"))
         assert.same({ "currency total 9600 2400" }, totals("kind net tax", "tax"))
-        assert.same({ "user - 8000", "method card 4000", "method cash 4000", "method comp 0", "currency - 8000" },
+        assert.same({ "user - 12000", "method card 8000", "method cash 4000", "currency - 12000" },
             totals("method net", "takings", "--by", "user,method"))
         c:must(1, "set-code", "SUMMED", "gift-card", "--amount", "1000")
         book("summed", "A4", "--method", "cash", "--code", "SUMMED")
-        assert.same({ "user - 11000", "method card 4000", "method cash 7000", "method comp 0", "method gift-card 1000",
-            "currency - 11000" }, totals("method net", "takings", "--by", "user,method"))
+        assert.same({ "user - 15000", "method card 8000", "method cash 7000", "method gift-card 1000",
+            "currency - 15000" }, totals("method net", "takings", "--by", "user,method"))
     end)
 
     it("have a row in `doctor` for the items and split orders that test money has bought", function()
@@ -237,17 +237,13 @@ describe("reports from bills", function()
         assert.is_nil(warning())
     end)
 
-    it("show who has given tickets away, and the share of comp in each tax", function()
+    it("show who has given tickets away", function()
         add_event("guests", "two")
         book("guests", "A1", "--method", "cash")
         local free = c:must(1, "sell", "guests", "ann", "A2", "A3", "--waive-price").order
         c:must(1, "cancel", free, "A3")
         assert.same({ "2 4300 1 4300" },
             lines("tickets total free_tickets free_value", report("sales", "--event", "guests", "--by", "user")))
-        c:must(1, "cancel", book("guests", "A4", "A5", "--method", "comp"), "A5")
-        c:must(1, "pay", book("guests", "A6", "--unpaid"), "2150", "--method", "comp")
-        assert.same({ "City 12000 6000 150", "State 12000 6000 300" },
-            lines("name base comp_base comp_tax", report("tax", "--event", "guests")))
     end)
 
     it("follow the script that corrects the tax of a production", function()

@@ -4,7 +4,7 @@ local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
 
-local PLUGIN = [[return plugin { name = "youth", usher = "0.4", settings = { type = { "string", default = "none" } },
+local PLUGIN = [[return plugin { name = "youth", settings = { type = { "string", default = "none" } },
     rules = { rule { name = "not-in-box", on = "take", seat = function(tx, _, seat, place)
         return seat.category ~= "box" or not place or place.type ~= tx.plugin.settings.type
     end } } }]]

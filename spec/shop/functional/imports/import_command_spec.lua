@@ -6,7 +6,7 @@ local workbook = require "spec.support.workbook"
 
 local DONORS = [[
 local tables = require "usher.tables"
-return plugin { name = "donors", version = "1.0.0", summary = "Donors", usher = "0.5", commands = { tables.command {
+return plugin { name = "donors", version = "1.0.0", summary = "Donors", commands = { tables.command {
     name = "donors", title = "Donors",
     fields = { { "email", required = true }, { "name" }, { "gift", "money", headings = "spende" }, { "status" } },
     check = function(_, rows)

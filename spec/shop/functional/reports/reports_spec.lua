@@ -76,7 +76,6 @@ describe("a report", function()
         assert.equal(200, (web:post(1, "/v1/pay", { order = order, method = "card" },
             "-H", "Authorization: Bearer " .. till_key)))
         assert.same({ "key:till card 1 3650" }, lines("user method payments received", "takings", table.unpack(period)))
-        assert.same({}, c:must(1, "takings", "--user", "other", table.unpack(period)))
         assert.same({}, c:must(1, "takings", "--recorded-by", "other", table.unpack(period)))
     end)
 

@@ -20,7 +20,7 @@ local STACKS_MIB = 16 * 8 -- The limit on data also counts the threads' stacks, 
 local POLICY = [[return policy {
     price = function() return 2500 end,
     charges = { { text = "Fee", price = 100, per = "ticket" } },
-    questions = { { "note", "text", label = "Note", max = 2000 } },
+    questions = { { "note", "string", label = "Note", max = 2000 } },
     codes = { GIFTCARD01 = { kind = "gift-card", amount = 100000000 } },
     waiting_room = { opens = function(event) return event.attributes.on_sale end, rate = 600 },
     commands = { command { name = "shorten-holds", access = "operator", run = function(tx)

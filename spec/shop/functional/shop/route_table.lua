@@ -73,7 +73,7 @@ local ROUTES = {
     { "POST leave", { event = "full" }, stranger = "404 NOTFOUND", all = "200 customer event index waiting" },
 }
 
-local POLICY = [[return policy { questions = { { "note", "text" } }, commands = { %s }, waiting_room = { rate = 600,
+local POLICY = [[return policy { questions = { { "note", "string" } }, commands = { %s }, waiting_room = { rate = 600,
     opens = function(event) return event.id == "rush" and "2099-01-01T00:00:00Z" or nil end } }]]
 
 --- Sets up the venue in the cluster `c`, and returns the path of a picture.

@@ -9,7 +9,7 @@ local CONTACT = { name = "Ann Lee", email = "ann@example.org", consent = true, l
 
 local POLICY = [[
 return policy {
-    questions = { { "pay", "amount", required = true } },
+    questions = { { "pay", "money", required = true } },
     price = function(_, ask) return ask.answers.pay or 900 end,
     commands = {
         command { name = "wish",

@@ -82,7 +82,7 @@ describe("web.guests", function()
     it("limits the holds and mails of commands that do not declare them, through any node", function()
         c:must(1, "add-event", "3", '[{"row":"A","seats":60}]')
         c:must(1, "install-plugin", require "cjson".encode { ["plugin.lua"] = [[return plugin { name = "quiet",
-            usher = "0.4", needs = { mail = true, tx = { "hold" } }, jobs = { send = function() end }, commands = {
+            needs = { mail = true, tx = { "hold" } }, jobs = { send = function() end }, commands = {
                 command { name = "write", guest = {}, run = function(tx) return { job = (tx:enqueue "send") } end },
                 command { name = "keep", args = { { "customer", "customer" } }, guest = { customer = "customer" },
                     run = function(tx, req)

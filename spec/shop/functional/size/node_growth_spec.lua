@@ -62,7 +62,7 @@ local POLICY = route_table.POLICY:format(COMMANDS):gsub("return policy {", [[
 require("usher.settings").declare { limit = { "int", default = 4 } }
 return policy {
     rules = { rule { name = "pairs", observe = true, check = function(_, ask) return ask.size == 2 end } },]])
-local CLUB = [[return plugin { name = "club", usher = "0.7", records = { card = {} }, %s }]]
+local CLUB = [[return plugin { name = "club", records = { card = {} }, %s }]]
 
 describe("the work of a request to a node", function()
     local c, requests, picture

@@ -29,7 +29,7 @@ describe("ticket codes on a cluster", function()
 
     it("can be stood for by a plugin's code, whose repeated scan admits no second person", function()
         local order = c:must(1, "book", "1", "zoe", "A19", "A20").order
-        local source = ([[return plugin { name = "card", usher = "0.4", grants = {
+        local source = ([[return plugin { name = "card", grants = {
             admit = function(tx, code) return code == "CARD1" and tx:order(%q) or nil end } }]]):format(order)
         process.wait_for("the plugin is installed", 20, function()
             return c:json(1, "install-plugin", json.encode { ["plugin.lua"] = source }, "--yes")

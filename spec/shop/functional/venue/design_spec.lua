@@ -9,7 +9,7 @@ local theatre = require "spec.shop.page.support.theatre"
 local BUYER = "Łódź Ğşő Ωμέγας Жїў Հայ ქარ (\\) <b>"
 local PLUGIN = [[
 local pdf = require "usher.pdf"
-return plugin { name = "club", usher = "0.5", needs = { mail = true },
+return plugin { name = "club", needs = { mail = true },
     commands = { command { name = "greet", kind = "node", args = { { "fields", "json" } },
         run = function(_, req) return { sent = assert(mail(json.decode(req.fields))) } end } },
     routes = { { "POST", "/pdf", access = "public",

@@ -16,7 +16,7 @@ return policy {
     rules = { rule { name = "camera", message = "SEAT is kept for the camera", hint = "offer row B instead",
         seat = function(_, _, seat) return seat.label ~= "Stalls-C1" end } },
     rulesets = { dinner = { questions = {
-        { "meal", "choice", per = "ticket", label = "Meal", required = true, choices = { "fish", "tofu" } } } } },
+        { "meal", { "fish", "tofu" }, per = "ticket", label = "Meal", required = true } } } },
 }
 ]]
 

@@ -4,7 +4,7 @@ local json = require "cjson"
 local play = require "spec.shop.page.support.play"
 local theatre = require "spec.shop.page.support.theatre"
 
-local CLOAKROOM = [[return plugin { name = "cloakroom", usher = "0.5", commands = {
+local CLOAKROOM = [[return plugin { name = "cloakroom", commands = {
     command { name = "coats", view = { place = "menu", title = "Coats" }, run = function() return { "Two coats" } end },
     command { name = "lost", view = { place = "tasks", title = "Coats" },
         run = function() return { { "task", text = "<b>Lost coats", count = 2, view = "coats" } } end } } }]]

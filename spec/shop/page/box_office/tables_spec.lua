@@ -39,8 +39,8 @@ describe("a club with tables", function()
             c:must(1, "add-dates", "train", "2099-04-05 20:00", "2099-04-06 20:00")
             c:must(1, "set-production", "train", "--status", "published")
             c:must(1, "deploy-policy", [[return policy { questions = {
-                    { "meal", "choice", label = "Meal", per = "ticket", required = true, choices = { "Fish", "Beef" } },
-                    { "allergy", "text", label = "Allergies" } } }]])
+                    { "meal", { "Fish", "Beef" }, label = "Meal", per = "ticket", required = true },
+                    { "allergy", "string", label = "Allergies" } } }]])
             theatre.install(c, "self-service", "--set", "pass=true")
             play(c, "staff/tables", "readyRule")
         end)

@@ -15,12 +15,12 @@ local wish = command {
 return policy {
     commands = { enter, wish },
     rulesets = { dinner = { questions = {
-        { "pay", "amount", label = { en = "Your price per ticket", de = "Ihr Preis" }, min = 500, default = 1500,
+        { "pay", "money", label = { en = "Your price per ticket", de = "Ihr Preis" }, min = 500, default = 1500,
             help = "Most people pay €15." },
-        { "note", "text", label = "<img src=x> Note" },
+        { "note", "string", label = "<img src=x> Note" },
         { "arrival", "date", label = "Arrival", min = "2086-01-01" },
-        { "terms", "checkbox", label = "I accept the house rules", required = true },
-        { "meal", "choice", label = "Meal", per = "ticket", required = true, choices = { "Soup", "Fish" } },
+        { "terms", "bool", label = "I accept the house rules", required = true },
+        { "meal", { "Soup", "Fish" }, label = "Meal", per = "ticket", required = true },
     }, price = function(_, ask, place)
         return ask.answers.pay + (ask:ticket_answers(place)[1].meal == "Fish" and 400 or 0)
     end } },

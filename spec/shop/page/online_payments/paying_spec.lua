@@ -8,7 +8,7 @@ local POLICY = [[return policy {
     price = function() return 2500 end,
     rulesets = {
         free = { price = function() return 0 end },
-        dinner = { questions = { { "meal", "text", label = "Meal", per = "ticket", required = true } } },
+        dinner = { questions = { { "meal", "string", label = "Meal", per = "ticket", required = true } } },
     },
 }]]
 

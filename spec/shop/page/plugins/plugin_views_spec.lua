@@ -17,7 +17,7 @@ local function subscribe(tx, req)
     tx:records "member":put(order.id, { name = req.name, since = tx.now })
     return { order = order.id, checkout = order.id }
 end
-return plugin { name = "club", usher = "0.5", needs = { tx = { "hold", "book", "add_line" } },
+return plugin { name = "club", needs = { tx = { "hold", "book", "add_line" } },
     records = { member = {} },
     rules = {
         rule { name = "gates", on = "scan", check = function(_, ask)

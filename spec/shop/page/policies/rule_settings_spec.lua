@@ -16,7 +16,7 @@ return policy { hold_ttl = settings.hold, hold_max = "3h",
     rules = { rules.max_per_customer(settings.limit), rules.party { min = 2 } } }
 ]]
 
-local PLUGIN = [[return plugin { name = "pairs", usher = "0.5", settings = { seat = { "int", default = 0 } },
+local PLUGIN = [[return plugin { name = "pairs", settings = { seat = { "int", default = 0 } },
     rules = { rule { name = "not-third", on = "take", seat = function(tx, _, seat)
         return tonumber(seat.label:match "%d+$") ~= tx.plugin.settings.seat
     end } } }]]

@@ -157,7 +157,7 @@ describe("standing tickets that were sold at different prices", function()
             charges = { { text = "VAT", percent = 10, tax = true } },
             commands = { command { name = "grow", args = { { "order", "order" } }, run = function(tx, req)
                 tx:set("price", 8000)
-                return tx:reseat(req.order, { "FLOOR*3" })
+                return tx:move(req.order, { "FLOOR*3" })
             end } } }]] }
         local id = h:grants "book 1 ann FLOOR*2".order
         h:grants("grow " .. id, { price = 17600 })
@@ -167,9 +167,9 @@ end)
 
 describe("a policy that recurses without end through a metamethod", function()
     for name, call in pairs { total = "require('engine.charges').total({ endless }, { 1 })",
-        terms = "tx:terms(order, { endless })", reseat = "tx:reseat(order.id, { endless })",
+        terms = "tx:terms(order, { endless })", move = "tx:move(order.id, { endless })",
         add_line = "tx:add_line(order, endless)",
-        take = "tx:take { customer = 'b', seats = { endless } }",
+        book = "tx:book { customer = 'b', seats = { endless } }",
         swap = "tx:swap(order, {}, order, {}, endless)",
     } do
         it("gets an error from " .. name, function()
@@ -223,7 +223,7 @@ describe("an order that a policy has written itself", function()
 
     it("cannot be sold on terms with a metamethod", function()
         local h, id = booking [[local terms = setmetatable({}, { __index = tx:terms(order, { "1:A1" }) })
-            tx:take { customer = "bob", seats = { "1:A6" }, terms = terms }]]
+            tx:book { customer = "bob", seats = { "1:A6" }, terms = terms }]]
         h:refuses("edit " .. id, { code = "BADARG" })
     end)
 end)

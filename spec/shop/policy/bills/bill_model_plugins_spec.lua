@@ -5,7 +5,6 @@
 local audience = require "spec.shop.support.bill_model.audience"
 local books = require "spec.shop.support.bill_model.books"
 local episode = require "spec.shop.support.bill_model.episode"
-local only_comp = require "spec.shop.support.bill_model.only_comp"
 local venue = require "spec.shop.support.bill_model.venue"
 
 local STEPS, FIRST_SEED = tonumber(os.getenv "BILL_STEPS" or 360), tonumber(os.getenv "BILL_SEED" or 1)
@@ -30,9 +29,7 @@ local function check_invoices(world)
     end
     for _, order in ipairs(world.orders) do
         local charged = (order.status == "booked" and books.price(order) or 0) + books.kept(order)
-        local sum = invoiced[order.id] or 0
-        local is_exempt = sum >= 0 and sum < charged and only_comp(venue.read(world, "ledger", order.id))
-        if not is_exempt then assert.equal(charged, sum, "the invoices of " .. order.id) end
+        assert.equal(charged, invoiced[order.id] or 0, "the invoices of " .. order.id)
     end
 end
 

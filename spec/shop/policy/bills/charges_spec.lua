@@ -24,17 +24,15 @@ describe("charges", function()
 
     it("apply once for each event if they say so", function()
         local PRICE = "price = function() return 1000 end"
-        local h = house(([[return policy { usher = "0.5", %s, charges = function(_, ask)
+        local h = house(([[return policy { %s, charges = function(_, ask)
             return { ask.size == 2 and { text = "Pair", price = -300, per = "event" } or nil } end }]]):format(PRICE),
             { events = { "1", "2" } })
         h:grants("book 1 ann A1 A2 2:A1 2:A2", { price = 3400 })
         h:grants("book 1 ann A3 2:A3", { price = 2000 })
         local LIST = 'charges = { { text = "Day", price = 50, per = "event" }, { text = "Post", price = 7 } }'
-        h:deploy(('return policy { usher = "0.5", codes = {}, %s, %s }'):format(PRICE, LIST))
+        h:deploy(('return policy { codes = {}, %s, %s }'):format(PRICE, LIST))
         h:grants("book 1 bob A4 A5 2:A4", { price = 3107 })
         h:grants("book 1 bob A6", { price = 1057 })
-        assert.matches('needs the line usher = "0.5"',
-            h:refuses({ "deploy-policy", ("return policy { %s }"):format(LIST) }, { code = "BADARG" }).message)
     end)
 
     it("are charged once per order again after its date with another ruleset was removed", function()

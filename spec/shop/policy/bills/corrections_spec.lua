@@ -120,6 +120,7 @@ describe("the invoices of an order on account", function()
     end)
 
     it("ask for its balance together", function()
+        h.accepts_comps = true
         h:play "move $o A1 B1 --method cash\nadd-seats $o A2 --method comp\nadd-seats $o A3"
         local asked = {}
         for i in ipairs(h:grants "list-invoices") do

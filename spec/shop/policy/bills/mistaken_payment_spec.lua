@@ -76,22 +76,23 @@ describe("the audit trail", function()
         h:play "o = sell show-1 ann A1 --method cash"
         local order = last_entry().order
         ben:grants(("refund %s --mistake --payment %d"):format(order, last_entry().entry))
-        for i, method in ipairs { "elsewhere", "imported", "comp", "cash" } do
+        for i, method in ipairs { "elsewhere", "imported", "cash" } do
             ben:grants(("pay %s %d --method %s"):format(order, i, method))
         end
-        assert.same({ "ben marked-paid comp 3", "ben marked-paid imported 2", "ben marked-paid elsewhere 1",
+        assert.same({ "ben marked-paid imported 2", "ben marked-paid elsewhere 1",
             "ben payment-taken-back cash 4620" }, exceptions())
     end)
 
     it("has such a payment of a new booking too", function()
-        h:grants "book show-1 ann A1 --method comp"
+        h:grants "book show-1 ann A1 --method imported"
         ben:grants "book show-1 bob A2"
-        ben:grants("confirm " .. ben:grants "hold show-1 cy A3".order .. " --method comp")
-        assert.same({ "ben marked-paid comp 4620", "ben marked-paid elsewhere 4620", "meg marked-paid comp 4620" },
-            exceptions())
+        ben:grants("confirm " .. ben:grants "hold show-1 cy A3".order .. " --method imported")
+        assert.same({ "ben marked-paid imported 4620", "ben marked-paid elsewhere 4620",
+            "meg marked-paid imported 4620" }, exceptions())
     end)
 
     it("omits a program's own payments, imports, and what follows from an earlier payment", function()
+        h.accepts_comps = true
         local order = h:grants "book show-1 ann A1".order
         ben:grants(("move %s A1 B1"):format(order))
         order = h:grants "book show-1 bob A2 --method comp --booked-at 2026-12-01T10:00:00Z".order

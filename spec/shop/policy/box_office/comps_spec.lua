@@ -1,4 +1,4 @@
---- Tests orders of which one part is free (the method `comp`) and another is paid for, or is still to be paid.
+--- Tests stored orders of which one part is free (the method `comp`) and another is paid for, or is still to be paid.
 local test = require "usher.test"
 
 local POLICY = [[return policy { codes = {},
@@ -18,6 +18,7 @@ end
 before_each(function()
     h = test.house { policy = POLICY, rows = { "A: ......" },
         events = { a = { currency = "EUR" }, b = { currency = "EUR" }, dear = { currency = "EUR" } } }
+    h.accepts_comps = true
     h:play [[set-item cushion '{"name":"Cushion","price":500,"currency":"EUR"}'
         set-item card '{"name":"Gift card","minimum":1000,"currency":"EUR","gift_card":true}']]
 end)

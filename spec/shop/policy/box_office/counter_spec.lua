@@ -4,7 +4,7 @@ local test = require "usher.test"
 
 local POLICY = [[return policy {
     price = function(_, _, place) return ({ ["1"] = 1000, ["2"] = 1500, ["3"] = 600 })[place.event.id] end,
-    questions = { { "note", "text", per = "order", label = "Note" } },
+    questions = { { "note", "string", per = "order", label = "Note" } },
     hooks = { booked = function(tx, order) tx:set("mailed", order.contact and order.contact.email) end },
 }]]
 
@@ -37,8 +37,8 @@ describe("sell", function()
             { status = "booked", balance = 0, contact = { name = "Ann Lee" }, answers = { note = "x" } })
         assert.equal("ann@example.org", h:grants("get mailed").value)
         assert.same({ "payment card 2000" }, money_of(h, "$ann"))
-        h:grants("sell 1 bob A3 --method comp --name Bob", { contact = { name = "Bob" } })
-        assert.same({ "payment comp 1000" }, money_of(h, "$bob"))
+        h:grants("sell 1 bob A3 --waive-price --name Bob", { contact = { name = "Bob" } })
+        assert.same({}, money_of(h, "$bob"))
         h:grants("sell 1 cy A4 --unpaid", { status = "booked", balance = 1000 })
     end)
 
@@ -224,6 +224,7 @@ end)
 describe("guest-list and event-totals", function()
     it("report one event's share of each order", function()
         local h = house()
+        h.accepts_comps = true
         h:play [[sell 1 ann A1 A2 2:A1 --method cash --name Ann
             book 1 bob A3 --unpaid --metadata '{"name":"Bob"}'
             hold 1 cy A4
@@ -240,7 +241,7 @@ describe("guest-list and event-totals", function()
 
     it("report the answers of an order and of its tickets for that event", function()
         local h = test.house { rows = { "A: ..." }, events = { ["1"] = {}, ["2"] = {} }, policy = [[return policy {
-            questions = { { "note", "text", label = "Note" }, { "meal", "text", label = "Meal", per = "ticket" } } }]] }
+            questions = { { "note", "string", label = "Note" }, { "meal", "string", label = "Meal", per = "ticket" } } }]] }
         h:grants [[book 1 ann A1 A2 2:A1 --answers '{"note":"late","tickets":[{},{"meal":"fish"},{"meal":"beef"}]}']]
         local first, second = h:grants "guest-list 1"[1], h:grants "guest-list 2"[1]
         assert.same({ note = "late" }, first.answers)

@@ -133,13 +133,6 @@ describe("a free ticket", function()
         assert.not_matches("INV", text)
     end)
 
-    it("is paid with comp while a node of version 0.6.0 may lead", function()
-        h = priced.new { feature_level = 6 }
-        h:play "o = sell show-1 ann A1 --waive-price"
-        h:grants("add-seats $o A2 --waive-price", { price = 9240, balance = 0 })
-        h:refuses("waive-price $o" .. WHY, { code = "CONFLICT" })
-    end)
-
     it("gets a price again from set-price", function()
         h:play "o = sell show-1 ann A1 A2 --waive-price"
         h:grants("set-price $o 4620 A1 --method cash" .. WHY, { price = 4620, paid = 4620 })
@@ -164,6 +157,7 @@ end)
 
 describe("an order that only comp has paid", function()
     it("keeps its amounts, and has no document until money is due", function()
+        h.accepts_comps = true
         start_invoices()
         h:play "o = sell show-1 ann A1 A2 --method comp"
         h:grants("move $o A1 B1 --method comp", { price = 11440, paid = 11440 })

@@ -45,7 +45,7 @@ describe("house seats", function()
     it("never unblock a seat that was sold, or blocked for another reason", function()
         local h = house()
         h:play [[keep-house-seats hamlet-1 A1..A3 --release 2h
-            sell hamlet-1 ann A1 --method comp --unblock
+            sell hamlet-1 ann A1 --waive-price --unblock
             unblock hamlet-1 A2
             block hamlet-1 A2 --reason broken]]
         assert.equal(1, #h:grants "house-seats hamlet-1")

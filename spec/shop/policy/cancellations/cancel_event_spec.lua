@@ -134,6 +134,7 @@ describe("a cancelled event", function()
     end)
 
     it("previews no refund for complimentary tickets", function()
+        h.accepts_comps = true
         h:grants "book 1 ann A1 --method comp"
         h:grants "book 1 ann A2 --method cash"
         assert.equal(1100, h:grants "cancel-orders 1 --dry-run".preview.refund)
@@ -149,6 +150,7 @@ end)
 
 describe("undoing a cancellation", function()
     it("brings back every kind of order as it was, and nothing leaves", function()
+        h.accepts_comps = true
         local split = buy "B1 B2"
         local ids = { buy "A1", buy("A2", "--code ONCE"), buy "A3 2:A1", reserve "A4", reserve "A5 2:A2", split,
             h:grants(("split %s B2"):format(split)).orders[2].order, h:grants "book 1 cy A6".order,
@@ -327,7 +329,7 @@ describe("undoing a cancellation", function()
 
     it("brings back the answers for an order's tickets, unless its customer was erased", function()
         h:deploy [[return policy {
-            questions = { { "guest", "text", per = "ticket", label = "Guest" } } }]]
+            questions = { { "guest", "string", per = "ticket", label = "Guest" } } }]]
         local id = h:grants "book 1 ann A1 2:A1".order
         h:grants(("set-answers %s '%s'"):format(id, '{"tickets":[{"guest":"Ida"},{"guest":"Max"}]}'))
         local answers = h:grants("order " .. id).ticket_answers

@@ -2,7 +2,10 @@
 local priced = require "spec.shop.support.priced_house"
 
 local h
-before_each(function() h = priced.new() end)
+before_each(function()
+    h = priced.new()
+    h.accepts_comps = true
+end)
 
 --- Returns all that a cancellation and its undo must leave as it was.
 local function standing()

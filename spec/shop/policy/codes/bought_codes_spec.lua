@@ -1,7 +1,7 @@
 --- Tests that a pass, gift card or membership pays for no tickets once the money for it has gone back.
 local test = require "usher.test"
 
-local FLEXI = [[return plugin { name = "flexi", usher = "0.5", needs = { tx = { "hold_items", "issue_code" } },
+local FLEXI = [[return plugin { name = "flexi", needs = { tx = { "hold_items", "issue_code" } },
     hooks = { booked = function(tx, order)
         for number = 1, order.items[1] and order.items[1].item == "flexi" and order.items[1].count or 0 do
             local line = { order = order, item = "flexi", number = number }

@@ -90,7 +90,7 @@ describe("a voucher", function()
     it("is free again after a forced cancellation that the policy's cancel hook rejects", function()
         local h = house(VOUCHER, [[hooks = { cancel = function() deny "too late" end },
             commands = { command { name = "force", args = { { "order", "order" } },
-                run = function(tx, req) return tx:finish(req.order, "cancelled", nil, { force = true }) end } }]])
+                run = function(tx, req) return tx:cancel(req.order, nil, { force = true }) end } }]])
         h:play "o = book 1 ann A1 --code S"
         h:grants "force $o"
         assert.equal(0, used(h, "S"))
@@ -117,7 +117,7 @@ describe("a voucher", function()
         local h = house(VOUCHER, [[commands = { command { name = "force",
             options = { { "code", "string", many = true } },
             args = { { "event", "event" }, { "seats", "seat", many = true } },
-            run = function(tx, req) return tx:take { customer = "x", seats = req.seats, rules = false } end } }]])
+            run = function(tx, req) return tx:book { customer = "x", seats = req.seats, rules = false } end } }]])
         h:grants("force 1 A1 --code S", { price = 1000 })
         h:refuses("force 1 A2 --code S", USED_UP)
     end)

@@ -16,8 +16,7 @@ local CREDIT = [[codes = {}, commands = { command { name = "credit", args = { { 
 
 describe("the explorer", function()
     it("finds more credit than was paid for a cheap ticket", function()
-        assert.same({ "price:cancel" }, (explore([[usher = "0.5",
-            price = rules.price_zones { default = { 3000, child = 1000 } },
+        assert.same({ "price:cancel" }, (explore([[price = rules.price_zones { default = { 3000, child = 1000 } },
             codes = {}, commands = { command { name = "credit", args = { { "order", "order" } }, run = function(tx, req)
                 if req.order.paid == 0 then deny "not paid" end
                 local card = { kind = "gift-card", amount = 3000 * #req.order.seats }

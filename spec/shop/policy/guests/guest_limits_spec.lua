@@ -18,7 +18,7 @@ return policy {
         on_order("look", function(tx) tx:set("seen", tx.index) end),
         on_order("drop-one", function(tx, order)
             mail(tx)
-            tx:finish(order, "cancelled", #order.seats > 1 and { order.seats[1] } or nil)
+            tx:cancel(order, #order.seats > 1 and { order.seats[1] } or nil)
         end),
     },
 }]]
@@ -127,12 +127,12 @@ describe("a guest's numbers", function()
             guest = { args = { "amount", "lot-ids", "step", "note" }, %s } } }]]):format(bounds or "")
     end
     local function open(bounds)
-        return test.house { policy = ('return policy { usher = "0.5", %s }'):format(donate(bounds)), rows = { "A: ." } }
+        return test.house { policy = ('return policy { %s }'):format(donate(bounds)), rows = { "A: ." } }
     end
 
     it("cannot be negative in a policy or a plugin, unlike those of staff", function()
         local with_plugin = test.house { policy = "return policy {}", rows = { "A: ." } }
-        with_plugin:install(('return plugin { name = "aid", usher = "0.5", %s }'):format(donate()))
+        with_plugin:install(('return plugin { name = "aid", %s }'):format(donate()))
         for _, house in ipairs { open(), with_plugin } do
             local ann = house:as { guest = "ann" }
             ann:refuses("donate -1", { code = "BADARG", message = "amount must be at least 0" })
@@ -141,14 +141,6 @@ describe("a guest's numbers", function()
             ann:grants "donate 0 --lot-ids 1"
             house:grants "donate -1 --step -2"
         end
-    end)
-
-    it("can be negative in a policy or a plugin that was written for an earlier release", function()
-        local with_plugin = test.house { policy = 'return policy { usher = "0.5" }', rows = { "A: ." } }
-        with_plugin:install(('return plugin { name = "aid", usher = "0.4", %s }'):format(donate()))
-        with_plugin:as { guest = "ann" }:grants "donate -1"
-        local house = test.house { policy = ("return policy { %s }"):format(donate()), rows = { "A: ." } }
-        house:as { guest = "ann" }:grants "donate -1 --step -2"
     end)
 
     it("stay within the declared bounds", function()

@@ -5,7 +5,7 @@ local MINUTE_MS = 60000
 local OVER, USED_UP = { code = "LIMIT", rule = "guest_share" }, { code = "LIMIT", rule = "guest_clock" }
 local POLICY = [[
 local function pair(tx, req)
-    return tx:take { customer = req.to or req.customer, seats = tx:best { event = req.event, count = 2 }, hold = true }
+    return tx:hold { customer = req.to or req.customer, seats = tx:best { event = req.event, count = 2 } }
 end
 local function reserving(name, run)
     return command { name = name, args = { { "event", "event" }, { "customer", "customer" } },
@@ -20,7 +20,7 @@ return policy {
         reserving("quiet-pair", function(tx, req) return { ok = pair(tx, req) ~= nil } end),
         command { name = "rebook", args = { { "order", "order" }, { "event", "event" } },
             guest = { args = { "order", "event" }, order = "order" },
-            run = function(tx, req) return tx:reseat(req.order, { req.event:seat "B60" }) end },
+            run = function(tx, req) return tx:move(req.order, { req.event:seat "B60" }) end },
         command { name = "records", read = "local",
             run = function(tx) return { count = #tx:keys "\1guests/" } end },
     },

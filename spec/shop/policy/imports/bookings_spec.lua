@@ -38,15 +38,6 @@ describe("an import of bookings", function()
         assert.equal(1, #house:records("invoices", "document"))
     end)
 
-    it("stores no debt and no form of a scan while a node of version 0.5.0 may lead", function()
-        house = setup.open_house { feature_level = 5, rows = { "A: .." }, events = { ["1"] = { currency = "EUR" } } }
-        local file = "Order,Event,Seat,Price,Outstanding\n1,1,A1,9.00,2.00\n"
-        for _, set in ipairs { { owing = "per-row" }, { owing = "skip", scan = "*/{barcode}" } } do
-            assert.matches("needs version 0.6.0", select(2, pcall(import, "bookings", file, set)).message)
-        end
-        assert.equal(0, house:count("booked", "1"))
-    end)
-
     it("mails new tickets to each imported order once, also if the job runs again", function()
         house:install "lua/plugins/mail"
         bookings(ANN .. BOB .. "1003,1,A4,9.00,c-1,Cy,,paid\n1004,2,A1,9.00,d-1,Di,di@example.org,paid\n")
@@ -154,7 +145,7 @@ describe("an import of bookings", function()
     end)
 
     it("keeps an order about which a plugin has stored something since, even a disabled one", function()
-        house:install { ["plugin.lua"] = [[return plugin { name = "memo", usher = "0.5",
+        house:install { ["plugin.lua"] = [[return plugin { name = "memo",
             records = { seen = {}, by_id = {}, by_index = { indexes = { { "order", "at" } } },
                 declared = { indexes = { "sale" }, retire = { order = "sale" } } },
             hooks = { booked = function(tx, order) tx:records "seen":put(order.id, { at = 0 }) end },

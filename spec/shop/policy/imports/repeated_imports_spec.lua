@@ -155,7 +155,7 @@ describe("an import that is repeated", function()
 end)
 
 it("lets a plugin take back only the orders that it has imported", function()
-    house:install { ["plugin.lua"] = [[return plugin { name = "thief", usher = "0.5", needs = { tx = { "import" } },
+    house:install { ["plugin.lua"] = [[return plugin { name = "thief", needs = { tx = { "import" } },
         commands = require("usher.imports").commands { name = "loot", title = "Loot", unit = "Orders",
             fields = { { "order" } }, add = function(tx, id) return tx:order(id) end,
             entries = function(rows) return { { id = "1", line = 2, value = rows[1].order } } end } }]] }

@@ -4,7 +4,6 @@
 --- INVOICE_XML names a folder that receives the electronic invoices, for a validator.
 local checks = require "spec.shop.support.bill_model.checks"
 local episode = require "spec.shop.support.bill_model.episode"
-local only_comp = require "spec.shop.support.bill_model.only_comp"
 local test = require "usher.test"
 local venue = require "spec.shop.support.bill_model.venue"
 
@@ -34,15 +33,14 @@ local function run(seed)
                 .. (seed % 3 == 0 and "ATU12345678" or "12-345"))
         end
     end)
-    local billed, invoiced, is_comp = {}, {}, {}
+    local billed, invoiced = {}, {}
     for _, order in ipairs(orders) do
-        is_comp[order.id] = only_comp(house:grants("ledger " .. order.id))
         for _, line in ipairs(house:grants("lines-of " .. order.id).lines) do
-            if line.entry and not is_comp[order.id] then add(billed, order.id, line) end
+            if line.entry then add(billed, order.id, line) end
         end
     end
     for _, document in ipairs(house:grants "list-invoices") do
-        if not is_comp[document.order] then add(invoiced, document.order, document) end
+        add(invoiced, document.order, document)
         local name = document.serial .. (document.xml and ".xml" or ".html")
         local response = house:as { name = "desk", access = "operator" }:request("GET /x/invoices/document/" .. name)
         assert.equal(200, response.status, response.error)

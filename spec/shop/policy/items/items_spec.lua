@@ -11,8 +11,8 @@ local POLICY = [[return policy { price = function() return 1000 end, late_confir
         run = function(tx, req)
             local steps = {
                 free = function() return tx:amend(req.order, { price = 0 }) end,
-                late = function() return tx:take { late = req.order, terms = tx:terms(req.order), method = "card" } end,
-                both = function() return tx:take { customer = "eve", event = tx:event "1", seats = "B4",
+                late = function() return tx:book { late = req.order, terms = tx:terms(req.order), method = "card" } end,
+                both = function() return tx:book { customer = "eve", event = tx:event "1", seats = "B4",
                     items = { { item = "book", text = "Book", price = 400, count = 2 } } } end,
                 split = function() return tx:split(req.order, req.order.seats) end,
                 some = function() return tx:remove_item(req.order, { item = "book", count = 1 }) end,
@@ -272,6 +272,7 @@ describe("a gift card that is sold", function()
     end)
 
     it("is given away only by a manager, and the audit trail says so", function()
+        h.accepts_comps = true
         local cashier = h:as { name = "till", staff_role = "cashier" }
         local manager = h:as { name = "mara", staff_role = "manager" }
         local unpaid = run "sell-items ann card=2000 --unpaid".order

@@ -86,7 +86,7 @@ describe("a payment provider", function()
         end)
 
         it("gives a buyer at the last minute time to pay, but not beyond the event's end", function()
-            install "ttl = function() return 86400000 end"
+            install 'ttl = function() return "1d" end'
             local start = start_play_in(5 * MINUTE)
             local expires_at = order_of((check_out())).expires_at
             assert.is_true(expires_at >= house.now + 30 * MINUTE and expires_at <= start + 90 * MINUTE)
@@ -121,20 +121,26 @@ describe("a payment provider", function()
         end)
 
         it("allows it only if the venue does and there is time", function()
-            install("slow_ms = " .. 14 * DAY)
+            install 'slow_for = "14d"'
             local order, payment = check_out()
             assert.is_false(payment.checkout.allow_slow)
             payment.expires_at = house.now + 14 * DAY
             notify(payment)
             assert.equal(house.now + HOUR, order_of(order).expires_at)
-            install("slow_ms = " .. 14 * DAY, nil, { slow_methods = true })
+            install('slow_for = "14d"', nil, { slow_methods = true })
             assert.is_true(select(2, check_out()).checkout.allow_slow)
             start_play_in(13 * DAY)
             assert.is_false(select(2, check_out()).checkout.allow_slow)
         end)
 
+        it("takes no duration without a unit", function()
+            assert.error_matches(function() install "slow_for = 1000" end, "slow_for must be a duration")
+            install "ttl = function() return 1000 end"
+            assert.matches("the result of ttl must be a duration", pay(hold()).error)
+        end)
+
         it("starts no attempt at a provider that is always slow if the event is too near", function()
-            install("slow = true, ttl = function() return " .. 7 * DAY .. " end")
+            install 'slow = true, ttl = function() return "7d" end'
             assert.equal(7 * DAY, shop_method().lead_ms)
             check_out()
             start_play_in(6 * DAY)

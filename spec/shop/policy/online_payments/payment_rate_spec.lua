@@ -25,7 +25,7 @@ describe("a payment provider", function()
             return orders
         end
 
-        before_each(function() install 'usher = "0.5", checkouts_per_second = 1,' end)
+        before_each(function() install 'checkouts_per_second = 1,' end)
 
         it("lets a buyer wait for a turn, with the hold, and with the same attempt", function()
             local order = rush(60)[60]
@@ -107,7 +107,7 @@ describe("a payment provider", function()
         end)
 
         it("keeps a buyer waiting while the provider responds with 429, and counts the extra request", function()
-            install [[usher = "0.5", checkouts_per_second = 1, start = function(ctx)
+            install [[checkouts_per_second = 1, start = function(ctx)
                 local response = require("usher.payments").send(ctx, http, { url = "https://acme.example/open" })
                 assert(response.status == 200, "Acme has refused")
                 return { reference = "r" .. ctx.now(), url = "https://acme.example/page" }
@@ -126,7 +126,7 @@ describe("a payment provider", function()
         end)
 
         it("takes a new turn to repeat a question after a 429", function()
-            install [[usher = "0.5", checkouts_per_second = 1, fetch = function(ctx)
+            install [[checkouts_per_second = 1, fetch = function(ctx)
                 local response = require("usher.payments").send(ctx, http, { url = "https://acme.example/state" })
                 assert(response.status == 200, "Acme has refused")
                 return { status = "paid", amount = 2000, currency = "EUR" }

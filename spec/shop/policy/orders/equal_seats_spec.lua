@@ -82,7 +82,7 @@ it("a type that is still sold cannot go where it is not", function()
 end)
 
 it("a ticket keeps a type that the policy no longer declares", function()
-    local policy = [[return policy { usher = "0.8", types = { "%s" },
+    local policy = [[return policy { types = { "%s" },
         price = function(_, _, place) return place.type and 1000 or 3000 end }]]
     h:deploy(policy:format "student")
     h:play "add-event film big --currency EUR\no = sell film ann A1=student --method cash"

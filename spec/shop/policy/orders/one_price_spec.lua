@@ -121,7 +121,7 @@ describe("a quoted price", function()
         h:deploy [[local function charge(tx, req, proceed)
             return tx:add_line(proceed(req), { text = "Service", amount = 800 })
         end
-        return policy { usher = "0.6", wrappers = { sell = charge, ["add-seats"] = charge, confirm = charge } }]]
+        return policy { wrappers = { sell = charge, ["add-seats"] = charge, confirm = charge } }]]
         h:refuses("sell show-1 ann A1 --hold --price 5000", { code = "CONFLICT", reason = "amount_changed" })
         h:play "o = sell show-1 ann A1 --hold --price 5420"
         h:grants "add-seats $o A2 --price 10840"

@@ -80,7 +80,7 @@ describe("a ticket's code", function()
     end)
 
     it("keeps its own price and answers, whichever tickets leave first", function()
-        h:deploy [[return policy { questions = { { "who", "text", per = "ticket", label = "Name" } } }]]
+        h:deploy [[return policy { questions = { { "who", "string", per = "ticket", label = "Name" } } }]]
         for seed = 1, 8 do
             sell [[FLOOR*4 --answers '{"tickets":[{"who":"1"},{"who":"2"},{"who":"3"},{"who":"4"}]}']]
             local random, left, total = Random.new(seed), { 1, 2, 3, 4 }, 10000
@@ -101,7 +101,7 @@ end)
 describe("the origins of tx:move", function()
     for _, origins in ipairs { "{}", "{ 1, 1 }", "{ 0, 1 }", "{ 1, 3 }", "{ 1, 2, 3 }", "{ 1, true }" } do
         it("cannot be " .. origins, function()
-            h:deploy(([[return policy { usher = "0.7", wrappers = { move = function(tx, req)
+            h:deploy(([[return policy { wrappers = { move = function(tx, req)
                 return tx:move(req.order, req.seats, { origins = %s })
             end } }]]):format(origins))
             sell "A1 A2"
@@ -120,7 +120,7 @@ describe("a count of standing tickets", function()
     end)
 
     it("shows a client no code that still admits, also through a wrapper", function()
-        h:deploy "return policy { usher = '0.6', wrappers = { split = function(_, req, go) return go(req) end } }"
+        h:deploy "return policy { wrappers = { split = function(_, req, go) return go(req) end } }"
         sell "FLOOR*3"
         assert.same({ { event = "show-1", seat = "FLOOR", position = 1 } },
             h:as({ access = "client" }):grants "split $o FLOOR*1".taken)

@@ -3,7 +3,7 @@ local json = require "cjson"
 local test = require "usher.test"
 
 local POLICY = [[return policy {
-    questions = { { "note", "text", label = "Note" } },
+    questions = { { "note", "string", label = "Note" } },
     codes = {
         ["PERSONAL-7Q4K-ZZ91"] = { kind = "voucher", percent = 50, uses = 5 },
         ANN50 = { kind = "voucher", percent = 50, uses = 5 },

@@ -67,7 +67,7 @@ describe("questions", function()
     it("of a plugin follow those of the policy, and its rules see the answers", function()
         local h = house()
         h:install [[return plugin { name = "dogs", version = "1", summary = "Asks for dogs",
-            questions = { { "dog", "checkbox", per = "ticket", show = function(_, event) return event.id == "2" end } },
+            questions = { { "dog", "bool", per = "ticket", show = function(_, event) return event.id == "2" end } },
             rules = { rule { name = "aisle", seat = function(_, ask, seat)
                 return seat.label == "A1" or not ask:ticket_answers(seat)[1].dog
             end } },

@@ -169,7 +169,7 @@ describe("the changes for staff together with", function()
     end)
 
     it("answers leave them with their tickets", function()
-        h:deploy [[return policy { questions = { { "who", "text", per = "ticket", label = "Name" } } }]]
+        h:deploy [[return policy { questions = { { "who", "string", per = "ticket", label = "Name" } } }]]
         sell("A1 A2", [[--method cash --answers '{"tickets":[{"who":"Ann"},{"who":"Bob"}]}']])
         h:grants("move-free $o A1 B1" .. WHY)
         local names, order = {}, h:grants("change-type $o A2=child" .. WHY)
@@ -178,10 +178,10 @@ describe("the changes for staff together with", function()
     end)
 
     it("a deposit for a resale never pay it out", function()
-        h:install [[return plugin { name = "resale", needs = { tx = { "finish", "waive" } }, commands = { command {
+        h:install [[return plugin { name = "resale", needs = { tx = { "cancel", "waive" } }, commands = { command {
             name = "offer", kind = "transaction", args = { { "order", "order" } }, run = function(tx, req)
                 tx:deposit(req.order, "one", req.order.seats[1].event, 4400)
-                return tx:finish(req.order, "cancelled", nil, { keep = 4400 })
+                return tx:cancel(req.order, nil, { keep = 4400 })
             end } } }]]
         sell "A1"
         h:grants("offer $o", { paid = 4620 })

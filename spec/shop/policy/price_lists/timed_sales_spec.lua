@@ -24,9 +24,9 @@ local function publish(h, id)
     h:grants(("set-production %s --status published"):format(id))
 end
 
-local function house(definition, level, rules)
+local function house(definition, rules)
     local h = test.house { rows = { "A stalls: ........", "B circle: ...." }, areas = { FLOOR = 20 },
-        policy = ("return policy { %s }"):format(rules or ""), feature_level = level }
+        policy = ("return policy { %s }"):format(rules or "") }
     h:at "2026-02-28 22:55"
     h:grants(set_list(definition or stages()))
     publish(h, "play")
@@ -170,7 +170,7 @@ end)
 
 describe("a rule", function()
     it("sees the type that an early-bird ticket replaces", function()
-        local h = house(nil, nil, [[rules = { rule { name = "with-adult", on = "always", check = function(_, ask)
+        local h = house(nil, [[rules = { rule { name = "with-adult", on = "always", check = function(_, ask)
             for _, place in ipairs(ask.seats) do
                 if place.type == nil then return true end
             end
@@ -183,7 +183,7 @@ describe("a rule", function()
     end)
 
     it("gets such a ticket's answers, and can ask for its own type", function()
-        local h = house(nil, nil, [[questions = { { "age", "string", label = "Age", per = "ticket" } },
+        local h = house(nil, [[questions = { { "age", "string", label = "Age", per = "ticket" } },
             rules = { rule { name = "age", check = function(_, ask)
                 local age = ask:ticket_answers(ask.seats[1])[1].age
                 return nil, ("%s %s %s"):format(ask.seats[1].type, ask:as_sold().seats[1].type, age)
@@ -193,7 +193,7 @@ describe("a rule", function()
     end)
 
     it("never sees the replaced type in `ask.order`", function()
-        local h = house(nil, nil, [[rules = { rule { name = "types", on = "confirm", check = function(_, ask)
+        local h = house(nil, [[rules = { rule { name = "types", on = "confirm", check = function(_, ask)
             return nil, ask.seats[1].type .. " " .. ask.order.seats[1].type
         end } }]])
         h:play "o = hold play-1 ann A1=early-child"
@@ -201,7 +201,7 @@ describe("a rule", function()
     end)
 
     it("counts early-bird tickets in the quota of the replaced type", function()
-        local h = house(nil, nil, [[rules = { require("usher.rules").quota { child = 2, first = 1 } }]])
+        local h = house(nil, [[rules = { require("usher.rules").quota { child = 2, first = 1 } }]])
         h:play "a = book play-1 ann A1=early-child A2=child A3=first"
         for _, kind in ipairs { "child", "early-child", "first" } do
             h:refuses("book play-1 bob A4=" .. kind, { rule = "quota" })
@@ -312,13 +312,4 @@ describe("an online sale after the start", function()
         h:grants [[set-event play-2 --merge '{"start":"2026-03-06 15:00"}']]
         assert.equal(1772810400000, h:order "a".expires_at) -- 15:20.
     end)
-end)
-
-it("needs feature level 6 for all three", function()
-    local plain = { currency = "EUR", prices = { default = "10" } }
-    local h = house(plain, 5)
-    h:refuses(set_list(stages()), { code = "CONFLICT" })
-    plain.fees = { { text = "Web", amount = "2", channel = "online" } }
-    h:refuses(set_list(plain), { code = "CONFLICT" })
-    h:refuses("set-production play --online-after 20", { code = "CONFLICT" })
 end)

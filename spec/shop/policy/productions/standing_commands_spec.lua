@@ -84,7 +84,6 @@ setup(function()
             if kinds.of(argument) == "seat" then plugin_of[command.name] = command.plugin or false end
         end
     end
-    plugin_of["reserve-seat"] = nil -- It needs a node, and only passes its words to `book`.
 end)
 
 local function names_of(map)

@@ -95,7 +95,7 @@ describe("the basket", function()
         house:grants "set-code GIFT-2026 gift-card --amount 5000"
         local order = cashier:grants(with("sell 1 ann A1 --method cash --code GIFT-2026", card(2000)))
         assert.same({ "payment gift-card 1000", "payment cash 2000" }, money_of(order))
-        cashier:refuses(with("sell 1 bob --method comp", card(2000)), { code = "NOPERM" })
+        cashier:refuses(with("sell 1 bob --waive-price", card(2000)), { code = "NOPERM" })
     end)
 
     it("has a QR code for each gift card, also of the largest order", function()
@@ -164,15 +164,10 @@ describe("the basket", function()
     end)
 
     it("takes the goods of any plugin, but no order that is not the basket", function()
-        local function plugin(version, add)
-            return { ["plugin.lua"] = ([[return plugin { name = "coats", usher = %q, needs = { tx = { "hold_items" } },
-                counter = { goods = function() return { { id = "coat", name = "Coat" } } end, add = %s } }]])
-                :format(version, add) }
-        end
-        local always_new = [[function(tx, line) return tx:hold_items { customer = line.customer,
-            items = { { item = "coat", text = "Coat", price = 200, count = line.count, currency = "EUR" } } } end]]
-        assert.error_matches(function() house:install(plugin("0.5", always_new)) end, 'needs the line usher = "0.6"')
-        house:install(plugin("0.6", always_new))
+        house:install [[return plugin { name = "coats", needs = { tx = { "hold_items" } }, counter = {
+            goods = function() return { { id = "coat", name = "Coat" } } end,
+            add = function(tx, line) return tx:hold_items { customer = line.customer, items = {
+                { item = "coat", text = "Coat", price = 200, count = line.count, currency = "EUR" } } } end } }]]
         cashier:grants(with("sell 1 ann --method cash", { good = "coats.coat", count = 2 }), { price = 400 })
         cashier:refuses(with("sell 1 bob A1 --method cash", { good = "coats.coat" }), { code = "INTERNAL" })
         assert.equal("free", house:status "A1")

@@ -59,6 +59,7 @@ describe("a gift card", function()
     end)
 
     it("is not suspended when a free ticket leaves an order that owes something", function()
+        house.accepts_comps = true
         order = run("book a ann A1 --method comp").order
         run("add-items %s card", order)
         run("pay %s --method card", order)

@@ -37,6 +37,7 @@ end)
 describe("restore-event", function()
     it("brings back the event, its blocked seats, and its bookings with their tickets and payments", function()
         local h, before = house(), {}
+        h.accepts_comps = true
         for i, payment in ipairs { "", "--method cash", "--method comp", "--unpaid" } do
             local id = h:grants(("book 1 c%d A%d %s"):format(i, i, payment)).order
             before[id] = state_of(h, id)

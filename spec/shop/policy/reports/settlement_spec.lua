@@ -12,15 +12,15 @@ local POLICY = [[return policy {
             args = { { "event", "event" }, { "seats", "seat", many = true } },
             run = function(tx, req)
                 for _, seat in ipairs(req.seats) do
-                    tx:take { customer = seat.label, seats = { seat }, method = "cash" }
+                    tx:book { customer = seat.label, seats = { seat }, method = "cash" }
                 end
             end },
         command { name = "upgrade", summary = "Move to a better seat", args = { { "order", "order" } },
             guest = { args = { "order", "dry-run" }, order = "order", form = {} },
-            run = function(tx, req) return tx:reseat(req.order, { tx:event("1"):seat "A9" }) end },
+            run = function(tx, req) return tx:move(req.order, { tx:event("1"):seat "A9" }) end },
         command { name = "own", summary = "Respond with a settlement of its own", access = "operator",
             args = { { "order", "order" } },
-            run = function(tx, req) return { settlement = tx:finish(req.order, "cancelled").status } end },
+            run = function(tx, req) return { settlement = tx:cancel(req.order).status } end },
     } }]]
 
 local h
@@ -73,6 +73,7 @@ describe("the settlement of a sale", function()
     it("leaves out what a gift card, a provider or the venue pays", function()
         settles("sell 1 ann A1 --method cash --code CARD --email ann@example.org",
             { collect = 2000, covered = { "gift-card 2000" } })
+        h.accepts_comps = true
         settles("sell 1 ann A2 --method comp", { covered = { "comp 4000" } })
         settles("sell 1 ann A3 --method test-pay --reference p1", { covered = { "test-pay 4000" } })
     end)
@@ -115,6 +116,7 @@ describe("the settlement of a cancellation", function()
         assert.same({ "payment", "gift-card" }, { payment.kind, payment.method })
         settles("refund " .. id, { hand_back = 2000 })
         settles("cancel " .. sell "ann A2 --method test-pay --reference p1", { automatic = { "test-pay 4000" } })
+        h.accepts_comps = true
         settles("cancel " .. sell "ann A3 --method comp", {})
         settles("cancel " .. sell "ann A4 --unpaid", {})
         settles("cancel " .. h:grants("book 1 ann A5").order, { elsewhere = -4000 })
@@ -125,6 +127,7 @@ describe("the settlement of a cancellation", function()
         local id = sell "ann A2 --method test-pay --reference p1"
         h:grants("change-plugin test-pay disable", { user = { name = "boss", access = "admin" } })
         settles("cancel " .. id, { hand_back = 4000 })
+        h.accepts_comps = true
         sell "ann A3 --method comp --code OLD"
         settles("cancel-orders 1", { hand_back = 900 })
     end)

@@ -17,8 +17,8 @@ local function state_of(tx, order)
     for _, name in ipairs { FIELDS } do state[name] = tx:order_field(order, name) end
     return text_of(state)
 end
-return policy { usher = "0.5", price = function() return 1000 end,
-    questions = { { "note", "text", label = "Note" }, { "meal", "text", label = "Meal", per = "ticket" } },
+return policy { price = function() return 1000 end,
+    questions = { { "note", "string", label = "Note" }, { "meal", "string", label = "Meal", per = "ticket" } },
     commands = {
         command { name = "freeze", args = { { "order", "order" } },
             run = function(tx, req) tx:set("frozen", state_of(tx, req.order)) end },

@@ -19,6 +19,7 @@ local CARD = [[
 
 describe("a planted bug", function()
     local command, seasons = requests.command, Seasons.new {}
+    seasons.accepts_comps = true
     after_each(function() requests.command = command end)
 
     --- From the step with the label `from` on, `bug` answers the command `name`. `run` sends that or other words.

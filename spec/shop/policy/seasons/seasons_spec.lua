@@ -9,6 +9,7 @@ local SEEDS = 6
 
 describe("generated seasons", function()
     local seasons = Seasons.new {}
+    seasons.accepts_comps = true
 
     local function assert_lawful(finding) assert(not finding, finding and seasons:describe(finding)) end
 

@@ -52,7 +52,7 @@ describe("a guest's order that is paid online", function()
     local house, ann, order
     before_each(function()
         house = test.house { rows = { "A: ...." }, policy = [[return policy { price = function() return 900 end,
-            questions = { { "meal", "text", per = "ticket", required = true } } }]] }
+            questions = { { "meal", "string", per = "ticket", required = true } } }]] }
         house:grants [=[add-event 9 '[{"row":"A","seats":4}]' --currency EUR]=]
         ann = house:as { guest = "ann" }
         order = ann:grants "hold 9 ann A1".order

@@ -14,7 +14,7 @@ local INTERVAL = [[rule { name = "interval", on = "reenter", check = function(tx
 end }]]
 
 local function plugin(rules, name)
-    return ('return plugin { name = %q, usher = "0.4", rules = { %s } }'):format(name or "door", rules)
+    return ('return plugin { name = %q, rules = { %s } }'):format(name or "door", rules)
 end
 
 describe("the door's rules", function()
@@ -99,7 +99,7 @@ describe("the door's rules", function()
 
     it("see one standing ticket at a time, and can let in only those who have left", function()
         open()
-        house:install [[return plugin { name = "exits", usher = "0.4",
+        house:install [[return plugin { name = "exits",
             commands = { command { name = "leave-hall", args = { { "code", "string" } }, run = function(tx, req)
                 local order, position = tx:ticket(req.code)
                 tx:set(order.id .. position, tx.now)

@@ -81,7 +81,7 @@ describe("doors that work offline", function()
     it("count no part of a party themselves if the policy's `admit` lacks --tap", function()
         start "north"
         for option, takes_counts in pairs { door = false, tap = true } do
-            house:deploy(([[return policy { usher = "0.5", commands = { command { name = "admit",
+            house:deploy(([[return policy { commands = { command { name = "admit",
                 args = { { "order", "order" } }, options = { { %q, "string" } }, run = function() end } } }]])
                 :format(option))
             assert.equal(takes_counts or nil, house:grants(sync("north", "list")).takes_counts)

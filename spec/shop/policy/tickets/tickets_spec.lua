@@ -109,7 +109,7 @@ describe("ticket codes", function()
     it("are not revived when a cancelled seat is added to the order again", function()
         local h = house { policy = [[return policy { commands = { command { name = "reseat",
             args = { { "order", "order" }, { "seats", "seat", many = true } },
-            run = function(tx, req) return tx:reseat(req.order, req.seats) end } } }]] }
+            run = function(tx, req) return tx:move(req.order, req.seats) end } } }]] }
         h:play "o = book 1 ann A1 A2"
         local before = codes(h, "$o")
         h:grants "cancel $o A2"

@@ -23,7 +23,7 @@ local function some_code(world, rng, tickets)
 end
 
 local function some_method(rng)
-    local method = rng:pick { "cash", "cash", "card", "card", "elsewhere", "comp", "unpaid" }
+    local method = rng:pick { "cash", "cash", "card", "card", "elsewhere", "unpaid" }
     return method, ({ elsewhere = "", unpaid = " --unpaid" })[method] or " --method " .. method
 end
 
@@ -148,7 +148,7 @@ M.split = { weight = 6, on = "held booked", run = function(world, rng, order)
     else
         pricing.split(order, other, staying, leaving)
     end
-    money.transfer(world, order, other, math.min(-books.balance(order), books.price(other)))
+    money.transfer(order, other, math.min(-books.balance(order), books.price(other)))
     books.settle(world, order)
     books.settle(world, other)
     assert(order.status == "held" or price == first.price + second.price, "a split has changed the total")

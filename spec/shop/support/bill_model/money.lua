@@ -1,12 +1,9 @@
 --- The payments of an order, as docs/concepts/money.md describes them. `order.payments` lists, oldest first, what is
 --- `left` of each payment, and what is `owed` back to it. A payment's elements say when its refunds became owed.
 --- `order.moved` sums the ledger's amounts by kind and method.
-local venue = require "spec.shop.support.bill_model.venue"
-local paid_by = require("usher.money").paid_by
-
 local M = {}
 
-local REFUNDED_AT_ONCE = { elsewhere = true, comp = true, ["gift-card"] = true }
+local REFUNDED_AT_ONCE = { elsewhere = true, ["gift-card"] = true }
 
 local BY_HAND = { cash = true, card = true, transfer = true }
 
@@ -35,29 +32,13 @@ function M.pay(world, order, method, amount, repeats)
     if method == "gift-card" then world.card = world.card - amount end
 end
 
---- Returns how much more of the order's payments is complimentary than in the real ledger, if only a part of the order
---- is free. The model does not know which part that is, and leaves that to the seasons' law `comps`.
-local function excess_comp(world, order)
-    local comp, has_comp = 0, false
-    for _, payment in ipairs(order.payments) do
-        if payment.method == "comp" then comp, has_comp = comp + payment.left, true end
-        order.is_partly_free = order.is_partly_free or payment.method ~= "comp"
-    end
-    return has_comp and order.is_partly_free and comp - paid_by(venue.read(world, "ledger", order.id), "comp") or 0
-end
-
---- Takes `comp` from the complimentary payments and the rest of `amount` from the others, newest first, and only then
---- more from the complimentary ones. Returns the amounts by payment.
-local function take(order, amount, comp)
+--- Takes `amount` from the payments, newest first. Returns the amounts by payment.
+local function take(order, amount)
     local parts = {}
-    for pass = 1, 3 do
-        for i = #order.payments, 1, -1 do
-            local payment = order.payments[i]
-            local most = (payment.method == "comp") == (pass == 2) and 0 or pass == 1 and comp or amount
-            local part = math.max(0, math.min(most, payment.left))
-            payment.left, amount, comp = payment.left - part, amount - part, comp - part
-            parts[payment] = (parts[payment] or 0) + part
-        end
+    for i = #order.payments, 1, -1 do
+        local payment = order.payments[i]
+        local part = math.max(0, math.min(amount, payment.left))
+        payment.left, amount, parts[payment] = payment.left - part, amount - part, part
     end
     return parts
 end
@@ -65,8 +46,7 @@ end
 --- Gives back `amount`, from the newest payment first. With `is_held`, a payment made elsewhere is owed.
 --- Returns the refunds that need no payout.
 function M.give_back(world, order, amount, is_held)
-    local refunds, parts = {}, take(order, amount, excess_comp(world, order))
-    order.is_partly_free = order.is_partly_free or amount < 0
+    local refunds, parts = {}, take(order, amount)
     for i = #order.payments, 1, -1 do
         local payment = order.payments[i]
         local part = parts[payment]
@@ -129,9 +109,8 @@ function M.pay_out(order)
 end
 
 --- Moves `amount` of the payments to the order `other`, from the newest payment first.
-function M.transfer(world, order, other, amount)
-    local comp = excess_comp(world, order)
-    local parts = take(order, amount, math.min(comp, paid_by(venue.read(world, "ledger", other.id), "comp")))
+function M.transfer(order, other, amount)
+    local parts = take(order, amount)
     for i = #order.payments, 1, -1 do
         local payment = order.payments[i]
         local part = parts[payment]

@@ -54,7 +54,7 @@ local function come_back(world, seller, ticket)
     local order, price = books.open(world, id, "booked", seller.customer, "back"), books.kept(seller)
     order.voucher = seller.voucher
     order.tickets, order.adjustment, seller.kept = { ticket }, price - terms.total { ticket }, {}
-    money.transfer(world, seller, order, price)
+    money.transfer(seller, order, price)
 end
 
 M.resell = { weight = 2, needs_clock = true, run = function(world, rng)

@@ -26,7 +26,7 @@ exports.tour = async ({ buyer, open, command }) => {
     await must("set-event", { event: "lear-1", merge: { start: inDays(10) } });
     await must("add-dates", { id: "lear", dates: ["2090-03-05 19:30"] });
     await must("book", { ...sale, event: "lear-1", seats: ["A1..A3"], booked_at: inDays(-1) });
-    await must("book", { ...sale, event: "lear-1", seats: ["A4"], method: "comp" });
+    await must("sell", { customer: sale.customer, event: "lear-1", seats: ["A4"], waive_price: true });
     const { order } = await must("sell", { ...sale, event: "lear-1", seats: ["A5"], name: "Zoë Quill" });
     await must("cancel", { order });
 
