@@ -132,7 +132,7 @@ describe("a document", function()
     it("names nobody without a billing address", function()
         book "A1"
         house:grants("forget " .. ANN)
-        local stored = require("usher.test.core").json.encode(house:records("invoices", "document"))
+        local stored = test.json.encode(house:records("invoices", "document"))
         assert.is_nil(stored:find "[Aa]nn" or stored:find(ANN, 1, true))
     end)
 

@@ -97,7 +97,7 @@ describe("members", function()
         it("has a link that works once and expires, and stores no token", function()
             ask_for_link "ann@example.org"
             local token = last_token()
-            assert.not_matches(token, require("usher.test.core").json.encode(house:records("members", "link")))
+            assert.not_matches(token, test.json.encode(house:records("members", "link")))
             house:refuses("member-login " .. token .. " ann@example.org --dry-run", { code = "EXPIRED" })
             assert.equal("DENIED", login_error(token, "bob@example.org"))
             assert.equal("DENIED", login_error(token, "nonsense"))

@@ -96,7 +96,7 @@ describe("changing the date", function()
         local house, ann, order = new_house()
         local function confirmation()
             local quote = ann:grants(("change-date %s 3 --dry-run"):format(order))
-            local json = require("usher.test.core").json
+            local json = test.json
             local shown = json.encode { preview = quote.preview.de, settlement = quote.settlement }
             return ("change-date %s 3 --as-quoted '%s'"):format(order, shown), quote.preview.en
         end
@@ -295,7 +295,7 @@ describe("the change fee", function()
         house:deploy [[return policy { price = function() return 2500 end,
             charges = { { text = "VAT", percent = 25, included = true } } }]]
         assert.matches("€25.00 · plus €2.50",
-            require("usher.test.core").json.encode(forms(ann, order)["change-date"]), 1, true)
+            test.json.encode(forms(ann, order)["change-date"]), 1, true)
         ann:grants(("change-date %s 2"):format(order), { balance = 150 })
         local lines = house:grants("bill " .. order).lines
         local fee = lines[#lines]

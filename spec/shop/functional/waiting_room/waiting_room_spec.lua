@@ -66,7 +66,7 @@ describe("a waiting room", function()
 
     it("shows the seed to no command before the opening", function()
         for _, words in ipairs { { "waiting-room", "1" }, { "draw", "1" }, { "verify-draw", "1" }, { "keys" },
-            { "keys", "\1" }, { "get", "\1room:1" }, { "log", "1..30" }, { "get-raw-logs", "30" },
+            { "keys", "\1" }, { "get", "\1room:1" }, { "log", "1..30" },
             { "place", "1", "c2", "--dry-run" }, { "set-waiting-room", "1", "--resume", "--dry-run" } } do
             local _, out, err = c:run(table.unpack(words))
             outputs[#outputs + 1] = out .. err

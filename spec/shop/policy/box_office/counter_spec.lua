@@ -241,7 +241,8 @@ describe("guest-list and event-totals", function()
 
     it("report the answers of an order and of its tickets for that event", function()
         local h = test.house { rows = { "A: ..." }, events = { ["1"] = {}, ["2"] = {} }, policy = [[return policy {
-            questions = { { "note", "string", label = "Note" }, { "meal", "string", label = "Meal", per = "ticket" } } }]] }
+            questions = { { "note", "string", label = "Note" },
+                { "meal", "string", label = "Meal", per = "ticket" } } }]] }
         h:grants [[book 1 ann A1 A2 2:A1 --answers '{"note":"late","tickets":[{},{"meal":"fish"},{"meal":"beef"}]}']]
         local first, second = h:grants "guest-list 1"[1], h:grants "guest-list 2"[1]
         assert.same({ note = "late" }, first.answers)

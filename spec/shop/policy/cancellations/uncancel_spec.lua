@@ -158,7 +158,7 @@ describe("the tickets of an order with an extra come back as they were", functio
             h:play("add-extra $o pizza --event show-1\nconfirm $o --method card\n" .. other)
             local before = standing()
             h:play "cancel $o A1 A2"
-            assert.not_matches("Pizza", require("usher.test.core").json.encode(
+            assert.not_matches("Pizza", require("usher.test").json.encode(
                 h:grants "order $o".status == "booked" and h:grants "order $o".items or {}))
             h:play "uncancel $o"
             local after = standing()

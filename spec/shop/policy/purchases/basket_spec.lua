@@ -164,14 +164,17 @@ describe("the basket", function()
     end)
 
     it("takes the goods of any plugin, but no order that is not the basket", function()
-        house:install [[return plugin { name = "coats", needs = { tx = { "hold_items" } }, counter = {
-            goods = function() return { { id = "coat", name = "Coat" } } end,
-            add = function(tx, line) return tx:hold_items { customer = line.customer, items = {
-                { item = "coat", text = "Coat", price = 200, count = line.count, currency = "EUR" } } } end } }]]
+        local function plugin(add)
+            return ([[return plugin { name = "coats", needs = { tx = { "hold_items" } },
+                counter = { goods = function() return { { id = "coat", name = "Coat" } } end, add = %s } }]])
+                :format(add)
+        end
+        house:install(plugin [[function(tx, line) return tx:hold_items { customer = line.customer,
+            items = { { item = "coat", text = "Coat", price = 200, count = line.count, currency = "EUR" } } } end]])
         cashier:grants(with("sell 1 ann --method cash", { good = "coats.coat", count = 2 }), { price = 400 })
         cashier:refuses(with("sell 1 bob A1 --method cash", { good = "coats.coat" }), { code = "INTERNAL" })
         assert.equal("free", house:status "A1")
-        house:install(plugin("0.6",
+        house:install(plugin(
             [[function() return { command = "hold-membership", values = { customer = "bob" } } end]]))
         cashier:refuses(with("sell 1 bob --method cash", { good = "coats.coat" }), { code = "INTERNAL" })
     end)
