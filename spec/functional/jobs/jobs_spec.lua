@@ -203,7 +203,7 @@ describe("jobs in a backup", function()
     it("are restored with their IDs, and later IDs never contain a log index of the old cluster", function()
         local c = cluster.new { n = 1 }
         finally(function() c:close() end)
-        local function enqueue() return c:json(1, "enqueue", "a", "--at", "2999-01-01") end
+        local function enqueue() return c:json(1, "enqueue", "a", "--not-before", "2999-01-01") end
         local kept, file = process.wait_for("the cluster accepts jobs", 20, enqueue).id, c.dir .. "/backup"
         assert.equal(0, (c:run("backup", file)))
         local previous = enqueue().id

@@ -20,7 +20,7 @@ local SELL = [[local rows, sales = {}, {}
     assert(#require("usher.script").batch(sales) == 0)]]
 
 --- It waits some orders after the moment of the kill, so that even a slow test finds it running.
-local JOB = [[usher "0.8"
+local JOB = [[
     local script = require "usher.script"
     on_job("credit", function(job)
         for order in script.units("credit", usher.each("orders", { event = "1" })) do
@@ -46,7 +46,7 @@ it("credits each order once, however often its leader is killed, and ends with i
     finally(function() c:close() end)
     local function run(text)
         files.write(dir .. "/script.lua", text)
-        local status, out, err = c:run("run", dir .. "/script.lua", tostring(ORDERS))
+        local status, out, err = c:run("run", "--yes", dir .. "/script.lua", tostring(ORDERS))
         assert(status == 0, err)
         return tonumber(out)
     end
@@ -60,7 +60,6 @@ it("credits each order once, however often its leader is killed, and ends with i
             return row.script == "job policy/credit" and is_reached(row) and row
         end)
     end
-    process.wait_for("feature level 8", 60, function() return (ask("status").feature_level or 0) >= 8 end)
     run(SELL)
     ask("set", "moment", "0")
     ask("enqueue", "credit", "--request", "once")

@@ -19,7 +19,7 @@ local SCRIPT = [[on_job("night", function(job)
     assert(usher.set(("done/%s/%d/%s"):format(job.data.date, job.data.missed, job.id), "1"))
 end, { schedule = "02:30 Europe/Berlin" })]]
 
-local PLUGIN = [[return plugin { name = "p", usher = "0.7", jobs = { night = { schedule = "02:30",
+local PLUGIN = [[return plugin { name = "p", jobs = { night = { schedule = "02:30",
     run = function(ctx, job) ctx:set(("done/%s/%d/%s"):format(job.data.date, job.data.missed, job.id), 1) end } } }]]
 
 local function set_clocks(c, time)
@@ -87,7 +87,6 @@ describe("the scheduled jobs of a script and a plugin", function()
             end)
             set_clocks(c, change - 5 * DAY + 12 * HOUR)
             start_all(c)
-            process.wait_for("feature level 7", 60, function() return c:must(1, "status").feature_level >= 7 end)
             local status, out, err = c:run("plugin", "install", dir, "--yes")
             assert.equal(0, status, out .. err)
             wait_for_doctor(c, os.date("!has not run yet, and is next due at %Y-%m-%d 02:30 (Europe/Berlin)",

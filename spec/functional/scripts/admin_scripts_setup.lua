@@ -20,7 +20,7 @@ local function file(name, text)
 end
 
 local function succeeds(...)
-    local status, out, err = c:run("run", ...)
+    local status, out, err = c:run("run", "--yes", ...)
     assert.equal(0, status, out .. err)
     return out, err
 end

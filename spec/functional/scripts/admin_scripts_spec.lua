@@ -11,7 +11,7 @@ describe("an admin script", function()
     teardown(shared.close)
 
     local function fails_with(text, ...)
-        local status, out, err = c:run("run", ...)
+        local status, out, err = c:run("run", "--yes", ...)
         assert.not_equal(0, status, out)
         assert.truthy((out .. err):find(text, 1, true), out .. err)
     end
@@ -101,20 +101,14 @@ describe("an admin script", function()
         fails_with("misuse.lua:2: ", file("misuse.lua", 'print()\nusher.hold { ttl = { print } }'))
     end)
 
-    it("warns about --dry-run after its name, and still passes it on if it has such an option", function()
-        c:must(1, "add-event", "late", "hall")
-        local script = file("late.lua", 'print(arg[1]:match "..dry.run") assert(usher.book("late", "ann", "A1"))')
-        local out, err = succeeds(script, "--dry-run")
-        assert.equal("--dry-run\n", out)
-        assert.truthy(err:find "^warning: %-%-dry%-run", err)
-        assert.equal(1, booked "late")
-    end)
-
     it("requires its neighbors, and has no new globals", function()
-        file("first.lua", 'loads = (loads or 0) + 1 return require "second" + #usher.charts()')
+        file("first.lua", 'loads = loads + 1 return require "second" + #usher.charts()')
         file("second.lua", "return 41")
         file("broken.lua", "\nerror 'on purpose'")
-        assert.truthy(succeeds(file("main.lua", [[assert(script == nil and progress == nil and batch == nil)
+        assert.truthy(succeeds(file("main.lua", [[for name in ("script progress batch"):gmatch "%a+" do
+                assert(not pcall(function() return _ENV[name] end))
+            end
+            loads = 0
             print(require "first" > 41, require "first" > 41, loads)]])):find "^true\ttrue\t1\n$")
         fails_with("broken.lua:2: on purpose", file("uses.lua", 'require "broken"'))
         fails_with("lacks.lua:1:", file("lacks.lua", 'local x = require "absent"'))
@@ -123,15 +117,15 @@ describe("an admin script", function()
     it("declares its arguments", function()
         local script = file("args.lua", [[local request = require("usher.script").arguments { summary = "Counts.",
             args = { { "event", "string" } },
-            options = { { "max-rows", "int", default = 3, help = "the limit" }, { "yes", "bool" } } }
-            print(request.event, request.max_rows, request.yes)]])
+            options = { { "max-rows", "int", default = 3, help = "the limit" }, { "all", "bool" } } }
+            print(request.event, request.max_rows, request.all)]])
         assert.equal("1\t3\tnil\n", (succeeds(script, "1")))
-        assert.equal("1\t7\ttrue\n", (succeeds(script, "--max-rows=7", "1", "--yes")))
-        assert.truthy(succeeds(script, "--help"):find "EVENT %[%-%-max%-rows MAX%-ROWS%] %[%-%-yes%]\nCounts")
+        assert.equal("1\t7\ttrue\n", (succeeds(script, "--max-rows=7", "1", "--all")))
+        assert.truthy(succeeds(script, "--help"):find "EVENT %[%-%-max%-rows MAX%-ROWS%] %[%-%-all%]\nCounts")
         fails_with("EVENT is missing", script)
         fails_with("whole number", script, "1", "--max-rows", "x")
         fails_with("too many", script, "1", "2")
-        fails_with("must come before", script, "1", "--dry-run")
+        fails_with("no option", script, "1", "--dryrun")
     end)
 
     it("runs a batch in order, reports its failures and shows progress", function()

@@ -38,7 +38,7 @@ describe("http in scripts", function()
     local function run(text)
         local path = c.dir .. "/script.lua"
         cluster.write(path, "local shop = " .. ("%q"):format(shop.url) .. "\n" .. text)
-        return c:run("run", path)
+        return c:run("run", "--yes", path)
     end
 
     it("returns the status, headers and body of the response", function()

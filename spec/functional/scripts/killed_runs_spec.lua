@@ -23,7 +23,6 @@ local SELL = [[
 
 --- It announces the moment for the kill, and goes on for some orders, so that even a slow test finds it running.
 local CREDIT = [[
-    usher "0.7"
     local script = require "usher.script"
     local moment = tonumber(assert(usher.get { "moment", linearizable = true }).value)
     for order in script.units("credit", usher.each("orders", { event = "1" })) do
@@ -71,11 +70,11 @@ it("credits each order exactly once, however its run is killed", function()
     end
     for node = 1, 3 do c:start(node) end
     wait(0, "record-run", "mark")
-    assert(try(0, "run", file("sell.lua", SELL), tostring(ORDERS)))
+    assert(try(0, "run", "--yes", file("sell.lua", SELL), tostring(ORDERS)))
 
     local credit, attempts, resume = file("credit.lua", CREDIT), 0, nil
     local function start(user)
-        local node, words = math.random(3), { cluster.usher, "run", "--user", user, credit }
+        local node, words = math.random(3), { cluster.usher, "run", "--yes", "--user", user, credit }
         if resume then table.insert(words, 3, resume) end
         attempts = attempts + 1
         return { node = node,

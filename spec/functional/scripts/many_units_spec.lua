@@ -9,7 +9,7 @@ describe("a loop of units", function()
     teardown(function() c:close() end)
 
     it("keeps little of each key, and still finds one that is repeated", function()
-        files.write(c.dir .. "/units.lua", [[usher "0.8"
+        files.write(c.dir .. "/units.lua", [[
             local count = 0
             local function next_key()
                 count = count + 1

@@ -6,7 +6,7 @@ describe("a node script", function()
     local c, dir
     setup(function()
         dir = cluster.directory()
-        files.write(dir .. "/own.lua", [[usher "0.7"
+        files.write(dir .. "/own.lua", [[
             return command { name = "mine", kind = "node", args = { { "who", "string", optional = true } },
                 run = function(_, req) return usher.orders { customer = req.who } end }]])
         c = cluster.new { n = 1, profile = ("scripts = { %q }"):format(dir .. "/own.lua") }

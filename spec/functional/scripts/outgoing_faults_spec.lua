@@ -60,7 +60,7 @@ describe("http{} with a faulty server", function()
             print(response and response.status .. " " .. #response.body or code)
             return message]]):format(
             server.url .. path, method, body or "nil"))
-        local status, out, err = c:run("run", c.dir .. "/send.lua")
+        local status, out, err = c:run("run", "--yes", c.dir .. "/send.lua")
         assert.equal(0, status, err)
         return out:match "^([^\n]*)\n(.*)$"
     end

@@ -1,5 +1,5 @@
 -- Labels: slow
---- Tests when a script for version 0.8 may write, and the preview with which `run` asks.
+--- Tests when a script may write, and the preview with which `run` asks.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local process = require "spec.support.process"
@@ -12,13 +12,13 @@ local CREDIT = [[for order in script.units("credit", usher.each("orders", { even
 end ]]
 local UNTOUCHED, CREDITED = { 1000, 1000, 1000 }, { 900, 900, 900 }
 
-describe("a script for 0.8", function()
+describe("a client script", function()
     local c, path, event, t
     local events = 0
 
     local function address(node) return ({ c:addresses():match "(.*),(.*),(.*)" })[node] end
     local function env(node) return { USHER_ADDR = address(node or 1), XDG_STATE_HOME = uv.cwd() .. "/" .. c.dir } end
-    local function save(text) files.write(path, 'usher "0.8" local script = require "usher.script"\n' .. text) end
+    local function save(text) files.write(path, 'local script = require "usher.script"\n' .. text) end
     local function words(...) return { cluster.usher, "run", path, event, ... } end
     local function run(expected, ...)
         local status, _, err = process.run(words(...), { env = env() })
@@ -51,7 +51,6 @@ describe("a script for 0.8", function()
 
     setup(function()
         c = cluster.new { n = 3 }
-        process.wait_for("the feature level", 60, function() return (c:must(1, "status").feature_level or 0) >= 8 end)
     end)
     teardown(function() c:close() end)
     before_each(function()
@@ -278,17 +277,17 @@ describe("a script for 0.8", function()
             assert(usher.set { arg[1], table.concat({ script.started_at, math.random(1 << 40),
                 crypto.hex(crypto.random(4)), assert(script.open(arg[2])):read "l" }, "/") })]]
         local drawn = {}
-        for _, version in ipairs { "0.8", "0.7" } do
-            files.write(path, ('usher "%s" local script = require "usher.script" %s'):format(version, text))
+        save(text)
+        for i = 1, 2 do
             files.write(path .. ".txt", "old\n")
             local screen = asked { cluster.usher, "run", "--review", path, event, path .. ".txt" }
             files.write(path .. ".txt", "new\n")
             answer("y", 0)
             local value = c:must(1, "get", event, "--linearizable").value
-            drawn[version] = assert(value:match "^%d+/(.*)/old$", value)
-            if version == "0.8" then assert.matches(value, screen, 1, true) end
+            drawn[i] = assert(value:match "^%d+/(.*)/old$", value)
+            assert.matches(value, screen, 1, true)
         end
-        assert.not_equal(drawn["0.8"], drawn["0.7"])
+        assert.not_equal(drawn[1], drawn[2])
     end)
 
     it("asks in spite of a limit before a resumed run acts on a new draw", function()
@@ -329,11 +328,10 @@ describe("a script for 0.8", function()
         answer("n", 1)
     end)
 
-    it("needs --yes to be resumed with another text, if it declares 0.9", function()
-        local text = 'usher "0.9" local script = require "usher.script"\n' .. CREDIT
-        files.write(path, text)
+    it("needs --yes to be resumed with another text", function()
+        save(CREDIT)
         run(1, "--max-writes=1")
-        files.write(path, text .. "-- corrected")
+        save(CREDIT .. "-- corrected")
         assert.matches("text differs.*add %-%-yes", run(1, "--resume", id(), "--max-writes=9"))
         assert.matches("warning: .*text differs", run(0, "--resume", id(), "--max-writes=9", "--yes"))
         assert.same(CREDITED, prices())
@@ -406,14 +404,8 @@ describe("a script for 0.8", function()
         assert.matches("Run " .. first .. ", .* is still going.*may repeat writes",
             asked(words("wait", "--max-writes=9")))
         answer("n", 1)
-        local for_0_8 = files.read(path)
-        files.write(path, (for_0_8:gsub('"0.8"', '"0.9"')))
         assert.matches("CONFLICT run " .. first .. ", .* is still going.*%-%-again", run(1, "wait", "--yes"))
-        files.write(path, for_0_8)
-        process.wait_for("an answered roll call", 60, function()
-            local status, _, err = process.run(words("wait", "--yes"), { env = env() })
-            return status == 0 and assert.matches("^warning: run " .. first .. ", .* is still going", err)
-        end)
+        run(0, "wait", "--yes", "--again")
         client:kill()
         process.wait_for("the script's end", 60, function() return not c:tasks(2, "chore")[1] end)
         assert.matches("^CONFLICT run " .. first, run(1, "third", "--yes"))

@@ -15,10 +15,9 @@ describe("a preview", function()
             if t then t:close() end
             shim.close(c)
         end)
-        process.wait_for("the feature level", 60, function() return (c:must(1, "status").feature_level or 0) >= 8 end)
         c:must(1, "snapshot")
         local dir = uv.cwd() .. "/" .. c.dir
-        files.write(dir .. "/endless.lua", 'usher "0.8" while true do assert(usher.set { "n", 1 }) end')
+        files.write(dir .. "/endless.lua", 'while true do assert(usher.set { "n", 1 }) end')
         c:faults(1, "read HANG snapshot")
         t = terminal.start({ cluster.usher, "run", dir .. "/endless.lua" },
             { dir = dir, env = { USHER_ADDR = c:addresses() }, width = 170, height = 50 })

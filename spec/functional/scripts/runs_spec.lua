@@ -32,22 +32,23 @@ describe("a script's run", function()
         assert(status == 0, err)
         return json.decode(out)
     end
-    local function save(text, version)
-        cluster.write(path, ('usher "%s" local script = require "usher.script"\n%s'):format(version or "0.7", text))
+    --- An interrupted run stops every script with the same text, so each case has its own.
+    local function save(text)
+        cluster.write(path, ('local script = require "usher.script" -- %d\n%s'):format(events, text))
     end
     local function command_line(user, ...)
         local words = { cluster.usher, "run", "--user", user, ... }
         return table.move({ path, event }, 1, 2, #words + 1, words)
     end
     local function run(expected, ...)
-        local status, out, err = process.run(command_line("ann", ...), { env = env() })
+        local status, out, err = process.run(command_line("ann", "--yes", ...), { env = env() })
         assert(status == expected, err)
         return err, out
     end
     local function newest() return must("runs")[1] end
     local function id() return ("%d"):format(newest().run) end
     local function resume(expected, ...)
-        local status, out, err = process.run(command_line("bob", "--resume", id(), ...), { env = env() })
+        local status, out, err = process.run(command_line("bob", "--yes", "--resume", id(), ...), { env = env() })
         assert(status == expected, err)
         return err, out
     end
@@ -91,7 +92,8 @@ describe("a script's run", function()
         save(CREDIT)
         stop_at(2)
         local err = run(1)
-        assert.matches(("with your --user: usher run --resume %s %s %s\n"):format(id(), path, event), err, 1, true)
+        assert.matches(("with your --user: usher run --resume %s --yes %s %s\n"):format(id(), path, event), err,
+            1, true)
         local row = newest()
         assert.same({ "ann", ("chore%d.lua %s"):format(events, event), 3, "failed" },
             { row.user, row.script, row.writes, row.outcome })
@@ -168,7 +170,8 @@ describe("a script's run", function()
         run(1, "--max-writes", "1")
         path = path:gsub("%.lua$", "-copy.lua")
         save(CREDIT)
-        assert.matches("^CONFLICT .*has not finished", (run(1)))
+        assert.matches("^CONFLICT .*was interrupted", (run(1)))
+        assert.matches("^warning: .*has not finished", (run(0, "--dry-run")))
         resume(0, "--max-writes", "6")
         local t = at_terminal()
         finally(function() t:close() end)
@@ -176,7 +179,7 @@ describe("a script's run", function()
         t:line "n"
         t:wait "[ended 1]"
         assert.same({ CREDITED, CREDITED, CREDITED }, prices())
-        assert.matches("^warning: .*is already finished", (run(0)))
+        assert.matches("^warning: .*is already finished", (run(0, "--dry-run")))
     end)
 
     it("stops in its first client when it is resumed, even if the script catches errors", function()
@@ -187,7 +190,7 @@ describe("a script's run", function()
                 print "credited"
                 while is_first and (usher.get(arg[1]) or {}).value ~= "go" do sleep(0.02) end
             end]]
-        local first = process.start(command_line "ann", { env = env(), out = c.dir .. "/first.log" })
+        local first = process.start(command_line("ann", "--yes"), { env = env(), out = c.dir .. "/first.log" })
         process.wait_for("a write", 30, function() return first:output():find "credited\n" or first:ended() end)
         must("set", event, "wait")
         resume(1, "--max-writes", "2")
@@ -197,7 +200,7 @@ describe("a script's run", function()
         assert.same({ 900, 900, 1000 }, prices())
     end)
 
-    it("starts again with --again, after a question, or with a warning for an older script", function()
+    it("starts again with --again, or after a question", function()
         local text = 'assert(usher.goodwill { usher.orders { event = arg[1] }[1].id, 1, reason = "storm" }) exit(3)'
         save(text)
         run(3)
@@ -207,44 +210,43 @@ describe("a script's run", function()
         t:wait "[y/N]"
         t:line "y"
         t:wait "[ended 3]"
-        save(text, "0.6")
-        assert.matches("^warning: run %d+ by ann", (run(3)))
-        assert.same({ 996, "replaced" }, { prices()[1], must("runs")[2].outcome })
+        assert.same({ 997, "replaced" }, { prices()[1], must("runs")[2].outcome })
     end)
 
-    for _, version in ipairs { "0.7", "0.8" } do
-        it("gives a colleague one true advice about a hidden argument, with version " .. version, function()
-            save(("script.limit { writes = 9 } %s -- %s"):format(CREDIT, event), version)
-            stop_at(2)
-            assert.equal(1, (as("ann", "run", path, event, "Late start")))
-            stop_at(0)
-            local function as_colleague(...)
-                local elsewhere = env()
-                elsewhere.XDG_STATE_HOME = state() .. "-bob"
-                local _, out, err = process.run({ cluster.usher, "--user", "bob", ... }, { env = elsewhere })
-                return out .. err
-            end
-            local failed = id()
-            local advice = ("`usher run --resume %s` finishes it on the machine where ann started it; elsewhere, add "
-                .. "the script and its arguments, and ask for each `?`"):format(failed)
-            local refusal = as_colleague("run", path, event, "Late start")
-            local doctor = as_colleague("-w", "json", "doctor", "--no-ping")
-            for _, text in ipairs { refusal, doctor, as_colleague("run", "--resume", failed),
-                as_colleague("run", "--resume", failed, path, event, "guess") } do
-                assert.matches(advice, text, 1, true)
-            end
-            assert.matches("%-%-again [^;]*may repeat its 3 writes", refusal)
-            assert.matches("%-%-again [^;]*may repeat its 3 writes", doctor)
-            assert.matches(("^warning: %%-%%-again [^\n]*may repeat the 3 writes of run %s by ann"):format(failed),
-                as_colleague("run", "--again", path, event, "Late start"))
-            assert.equal("", as_colleague("run", "--again", path, event, "Late start"))
-        end)
-    end
+    it("gives a colleague one true advice about a hidden argument", function()
+        save("script.limit { writes = 9 } " .. CREDIT)
+        stop_at(2)
+        assert.equal(1, (as("ann", "run", path, event, "Late start")))
+        stop_at(0)
+        local function as_colleague(...)
+            local elsewhere = env()
+            elsewhere.XDG_STATE_HOME = state() .. "-bob"
+            local _, out, err = process.run({ cluster.usher, "--user", "bob", ... }, { env = elsewhere })
+            return out .. err
+        end
+        local failed = id()
+        local advice = ("`usher run --resume %s` finishes it on the machine where ann started it; elsewhere, add "
+            .. "the script and its arguments, and ask for each `?`"):format(failed)
+        local refusal = as_colleague("run", path, event, "Late start")
+        local doctor = as_colleague("-w", "json", "doctor", "--no-ping")
+        for _, text in ipairs { refusal, doctor, as_colleague("run", "--resume", failed),
+            as_colleague("run", "--resume", failed, path, event, "guess") } do
+            assert.matches(advice, text, 1, true)
+        end
+        assert.matches("%-%-again [^;]*may repeat its 3 writes", refusal)
+        assert.matches("%-%-again [^;]*may repeat its 3 writes", doctor)
+        assert.matches(("^warning: %%-%%-again [^\n]*may repeat the 3 writes of run %s by ann"):format(failed),
+            as_colleague("run", "--again", path, event, "Late start"))
+        assert.equal("", as_colleague("run", "--again", path, event, "Late start"))
+    end)
 
     it("counts the writes of a node command, and does not repeat it", function()
-        save 'print(json.encode(assert(usher.cancel_event { arg[1] }))) exit(script.dry_run and 0 or 3)'
-        run(3, "--review", "--yes")
-        assert.is_true(newest().writes > 0)
+        -- Only the real run fails, because a node command does not see the preview's writes.
+        save [[assert(usher.book { arg[1], arg[1] .. "-late", "A9" })
+            print(json.encode(assert(usher.cancel_event { arg[1] })))
+            exit(usher.timeline { "customer", arg[1] .. "-late" } and 3 or 0)]]
+        run(3, "--review")
+        assert.is_true(newest().writes > 1)
         assert.equal('{"already":true}\n', select(2, resume(3)))
     end)
 
@@ -252,7 +254,7 @@ describe("a script's run", function()
         save [[for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
             assert(usher.credit_twice { order.id })
         end]]
-        assert.matches("untried +credit%-twice +3 calls\nLIMIT", (run(1, "--review", "--yes", "--max-writes", "3")))
+        assert.matches("untried +credit%-twice +3 calls\nLIMIT", (run(1, "--review", "--max-writes", "3")))
         assert.matches("interrupted after it had written", (resume(1, "--max-writes", "9")))
         assert.same({ 998, 999, 1000 }, prices())
     end)
@@ -271,22 +273,28 @@ describe("a script's run", function()
         end)
     end
 
-    it("sums up a dry run, asks, and stops before it exceeds that", function()
+    it("sums up a dry run", function()
         save(CREDIT)
         assert.matches("goodwill +6 writes\n +event +show%d+ +6 changes\n +money +credited +3.87 EUR",
-            (run(1, "--review")))
+            (run(0, "--dry-run")))
+    end)
+
+    it("stops before it moves more money than was approved", function()
+        save [[for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
+            assert(usher.goodwill { order.id, usher.get(arg[1]).value, reason = "storm" })
+        end]]
+        must("set", event, "100")
         local t = at_terminal "--review"
         finally(function() t:close() end)
         t:wait "[y/N]"
-        must("cancel", must("orders", "--event", event)[3].order)
-        book(4, "9000")
+        must("set", event, "150")
         t:line "y"
         t:wait "[ended 1]"
         assert.matches('LIMIT .*"credited EUR"', t:screen())
-        resume(1)
-        assert.same({ CREDITED, CREDITED, 1000, 9000 }, prices())
-        assert.matches("goodwill +2 writes", (resume(0, "--review", "--yes")))
-        assert.equal(9 * CREDITED, prices()[4])
+        assert.matches("no terminal", (select(3, as("bob", "run", "--resume", id(), path, event))))
+        assert.same({ 900, 850, 1000 }, prices())
+        assert.matches("goodwill +1 write", (resume(0, "--review")))
+        assert.same({ 900, 850, 850 }, prices())
     end)
 
     it("gives the real run the input that the review has read", function()
@@ -305,39 +313,21 @@ describe("a script's run", function()
     end)
 
     it("shows rejected writes", function()
-        save('for i = 2, 4 do local _ = usher.book { arg[1], "crew", "A" .. i } end', "0.6")
+        save 'for i = 2, 4 do local _ = usher.book { arg[1], "crew", "A" .. i } end'
         assert.matches("\nreject +book show%d+ crew A2 +TAKEN", (select(2, run(0, "--dry-run"))))
         assert.matches("2 writes were rejected, the first `book`: TAKEN", (run(0)))
         assert.equal(2, newest().rejected)
     end)
 
-    it("refuses its options after the script's name", function()
-        save 'assert(usher.book { arg[1], "crew", "A9" })'
-        for _, option in ipairs { "--dry-run", "--review", "--max-writes=0" } do
-            assert.matches("must come before", (select(3, as("ann", "run", path, event, option))))
-        end
-        assert.equal(3, #prices())
-        assert.equal(0, (as("ann", "run", path, event, "--", "--dry-run")))
-    end)
-
-    it("takes no message or comment for an option", function()
-        save [=[assert(arg[1], "usage: usher run --review --dry-run chore.lua EVENT") -- or --again
-            local _ = "[--resume]" assert(usher.book { arg[1], "crew", "A9" })]=]
-        for _, option in ipairs { "--dry-run", "--review", "--again", "--resume=1" } do
-            assert.matches("^warning: .*must come before", (select(3, as("ann", "run", path, event, option))))
-        end
-        assert.equal(3, #prices())
-    end)
-
-    it("takes its options anywhere with 0.8, and only those that the script declares", function()
+    it("takes its options anywhere, and only those that the script declares", function()
         local text = 'local _ = "--loud" assert(usher.book { arg[1], "crew", "A9" })'
-        save(text, "0.8")
+        save(text)
         for option, message in pairs { ["--dry-run"] = "nothing was changed", ["--review"] = "no terminal",
             ["--max-writes=0"] = "^LIMIT", ["--loud"] = "not declare the option", ["--resume"] = "needs the ID" } do
             assert.matches(message, (select(3, as("ann", "run", path, event, option))))
         end
         assert.equal(3, #prices())
-        save('script.arguments { args = { { "e", "string" } }, options = { { "loud", "bool" } } } ' .. text, "0.8")
+        save('script.arguments { args = { { "e", "string" } }, options = { { "loud", "bool" } } } ' .. text)
         assert.same({ 0, "", "" }, { as("ann", "run", path, "--max-writes", "1", event, "--loud", "--yes") })
         assert.equal(4, #prices())
     end)
@@ -355,7 +345,7 @@ describe("a script's run", function()
             for order in script.units("credit", usher.each("orders", { event = arg[1] })) do
                 assert(usher.goodwill { order.id, 100, reason = reason })
                 out:write(reason, "\n")
-            end]], "0.8")
+            end]])
         assert.equal(1, (process.run({ cluster.usher, "run", "--user", "ann", "--max-writes=1", path:match "[^/]*$",
             event, "bank.csv", "--", "--Ann Lee" }, { cwd = c.dir, input = "for\n", env = env() })))
         assert.is_true(kept())
@@ -373,7 +363,7 @@ describe("a script's run", function()
     it("is resumed by its ID in a console of its folder", function()
         local function console(cwd)
             return process.run({ cluster.usher, "console", "--user", "ann" },
-                { cwd = cwd, input = "run --resume " .. id() .. "\n", env = env() })
+                { cwd = cwd, input = "run --yes --resume " .. id() .. "\n", env = env() })
         end
         save(CREDIT)
         stop_at(2)
@@ -396,7 +386,7 @@ describe("a script's run", function()
 
     it("passes a word after -- to script.arguments as an argument, unless that declares it", function()
         save([[local given = script.arguments { args = { { "text", "string" } }, options = { { "review", "bool" } } }
-            print(given.text, given.review)]], "0.8")
+            print(given.text, given.review)]])
         assert.same({ 0, "--x\ttrue\n", "" }, { as("ann", "run", path, "--", "--x", "--review") })
     end)
 
@@ -431,15 +421,13 @@ describe("a script's run", function()
 
     it("stops other starts of its script after it has failed, whatever their arguments", function()
         local text = 'assert(usher.set { arg[1], 1 }) assert(arg[2] or usher.get(arg[1] .. "/ready"))'
-        save(text, "0.8")
-        run(1, "--yes")
-        local failed, first_path = id(), path
         save(text)
-        assert.matches("^warning: run " .. failed, (select(3, as("ann", "run", path, event, "older"))))
-        save(text .. " -- corrected", "0.8")
+        run(1)
+        local failed, first_path = id(), path
+        save(text .. " -- corrected")
         assert.matches("^CONFLICT run " .. failed .. ".*repeatable", (select(3, as("ann", "run", path, event, "x"))))
         path = path:gsub("%.lua$", "-copy.lua")
-        save(text, "0.8")
+        save(text)
         assert.matches("^CONFLICT run " .. failed, (select(3, as("ann", "run", path, event, "y"))))
         must("set", event .. "/ready", "1")
         assert.equal(0, (as("ann", "run", "--resume", failed, first_path, event, "--yes")))
@@ -448,31 +436,23 @@ describe("a script's run", function()
 
     it("prints a command that finishes it in the same way", function()
         -- A node command does not see the preview's writes.
-        save('assert(usher.book { arg[1], "late", "A9" }) assert(not usher.timeline { "customer", "late" })', "0.8")
+        save('assert(usher.book { arg[1], "late", "A9" }) assert(not usher.timeline { "customer", "late" })')
         assert.matches("%-%-resume %d+ .*%-%-review %-%-yes [^\n]* %-%- %-%-again\n",
             (select(3, as("ann", "run", path, event, "--review", "--yes", "--", "--again"))))
     end)
 
-    it("does not write with an option that its script lacks, unless that is for an earlier version", function()
-        local text = 'assert(usher.set { arg[1], math.max(#arg, arg[2] == "--loud" and 9 or 0) })'
+    it("does not write with an option that its script lacks", function()
+        local text = 'assert(usher.set { arg[1], #arg })'
         save(text)
-        for _, option in ipairs { "--dryrun", "--dry_run", "-n", "--confg=staging", "--max-writes", "--lou" } do
-            assert.matches("%f[^\n%z]BADARG .*have the option", (select(3, as("ann", "run", path, event, option))))
+        for _, option in ipairs { "--dryrun", "--dry_run", "-n", "--confg=staging" } do
+            assert.matches("^BADARG .*not declare the option",
+                (select(3, as("ann", "run", "--yes", path, event, option))))
         end
-        save(text, "0.6")
-        local t = terminal.start({ cluster.usher, "run", "--user", "ann", path, event, "--dryrun" },
-            { dir = uv.cwd() .. "/" .. c.dir, env = env(), width = 150 })
-        finally(function() t:close() end)
-        t:wait "[y/N]"
-        t:line "n"
-        t:wait "nothing was done"
         assert.not_matches(event, json.encode(must "runs"))
-        local status, _, err = as("ann", "run", path, event, "--dryrun")
-        assert.same({ 0, "warning", 2 }, { status, err:match "^%a+", must("get", event).value })
-        save(text)
-        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "--loud", "-5", "--", "-n") })
+        assert.same({ 0, "", "" }, { as("ann", "run", "--yes", path, event, "-5", "--", "-n", "--dry-run") })
+        assert.equal(4, must("get", event).value)
         save('script.arguments { args = { { "e", "string" } }, options = { { "all-rows", "bool" } } } ' .. text)
-        assert.same({ 0, "", "" }, { as("ann", "run", path, event, "--all-rows") })
+        assert.same({ 0, "", "" }, { as("ann", "run", "--yes", path, event, "--all-rows") })
     end)
 
     describe("with corrected input", function()
@@ -488,7 +468,7 @@ describe("a script's run", function()
 
         local function with_rows(expected, rows, prefix, ...)
             cluster.write(path .. ".csv", rows .. "\n")
-            local words = command_line("ann", ...)
+            local words = command_line("ann", "--yes", ...)
             table.insert(words, prefix .. path .. ".csv")
             local status, _, err = process.run(words, { env = env(), input = rows })
             assert(status == expected, err)
@@ -535,7 +515,7 @@ describe("a script's run", function()
     it("takes options in a console, and does not include its later lines", function()
         save(CREDIT)
         process.run({ cluster.usher, "console", "--user", "ann" }, { env = env(),
-            input = ("run --max-writes 1 %s %s\nusher.book(%q, 'cat', 'A9')\n"):format(path, event, event) })
-        assert.same({ { 900, 1000, 1000, 0 }, 1 }, { prices(), newest().writes })
+            input = ("run --max-writes 6 %s %s\nusher.book(%q, 'cat', 'A9')\n"):format(path, event, event) })
+        assert.same({ { CREDITED, CREDITED, CREDITED, 0 }, 6 }, { prices(), newest().writes })
     end)
 end)

@@ -216,7 +216,7 @@ describe("the check of scripts", function()
         end
         return table.concat(lines, "\n")
     end
-    local HEAD = 'usher "0.7" local script = require "usher.script"\n'
+    local HEAD = 'local script = require "usher.script"\n'
 
     local function usher(expected, ...)
         local status, out, err = process.run({ cluster.usher, ... },
@@ -227,7 +227,7 @@ describe("the check of scripts", function()
 
     local function run(expected, text)
         files.write(c.dir .. "/s.lua", text)
-        return usher(expected, "run", "s.lua")
+        return usher(expected, "run", "--yes", "s.lua")
     end
 
     for _, slip in ipairs(SLIPS) do
@@ -266,7 +266,6 @@ describe("the check of scripts", function()
                 or name == "templates/script/script"
             local text = is_script and not name:find "_spec$" and core.source(name)
             if text then
-                assert.matches('\nusher "0%.[789]"\n', text, name)
                 assert.equal("", findings(text), name)
                 count = count + 1
             end
@@ -287,54 +286,61 @@ describe("the check of scripts", function()
 
     it("knows the globals that a node has", function()
         local globals, lines = require "node.scripts.globals", {}
-        for name in pairs(globals.OMITTED) do lines[#lines + 1] = ("assert(not %s, %q)"):format(name, name) end
+        for name in pairs(globals.OMITTED) do
+            local owner, key = name:match "^(%w+)%.(.*)$" -- The check does not see a computed key.
+            lines[#lines + 1] = ("assert(not pcall(function() assert(%s[(%q):sub(1)]) end), %q)")
+                :format(owner or "_ENV", key or name, name)
+        end
         for name in pairs(require("checker.scripts.declarations").globals) do
             lines[#lines + 1] = ("assert(%s, %q)"):format(name, name)
         end
         run(0, table.concat(lines, "\n"))
     end)
 
-    it("stops a script before its first write, and only warns without version 0.7", function()
+    it("stops a script before its first write", function()
         local text = 'assert(usher.book("1", "ann", "A1"))\nprint(#usher.orders { event = saling })'
-        has(run(1, 'usher "0.7" ' .. text), "error: s.lua:2: there is no global 'saling'")
+        has(run(1, text), "error: s.lua:2: there is no global 'saling'")
         has(usher(1, "script", "check", "s.lua"), "'saling'")
         assert.same({}, c:must(1, "orders"))
         files.write(c.dir .. "/good.lua", "print(1)")
         has(usher(1, "script", "check", "s.lua", "good.lua"), "good.lua is valid")
-        has(run(0, 'usher "0.6" ' .. text), "warning: s.lua:2: there is no global 'saling'")
-        has(usher(0, "script", "check", "s.lua"), "'saling'")
-        assert.equal(1, #c:must(1, "orders"))
     end)
 
     it("raises an error for an undefined global that it cannot see", function()
-        has(run(1, 'usher "0.7"\nif arg[1] then event = arg[1] end\nprint(event)'), "s.lua:3: there is no global")
-        assert.equal("nil\n", run(0, 'usher "0.7" event = arg[1] print(event)'))
+        has(run(1, '\nif arg[1] then event = arg[1] end\nprint(event)'), "s.lua:3: there is no global")
+        assert.equal("nil\n", run(0, 'event = arg[1] print(event)'))
     end)
 
     it("explains what the sandbox omits, and a colon, when they fail", function()
-        has(run(1, "local os = os print(os.time())"), "(local 'os'): there is no global 'os' in the sandbox")
-        assert.matches("\n%u+ s.lua:1: write usher.book with a dot", run(1, 'usher:book("1", "ann", "A2")'))
+        has(run(1, "print(_ENV[('OS'):lower()].time())"), "there is no global 'os' in the sandbox")
+        assert.matches("%u+ s.lua:1: write usher.book with a dot",
+            run(1, 'assert(usher[("BOOK"):lower()](usher, "1", "ann", "A2"))'))
     end)
 
     it("knows the cluster's own commands, and allows for the fields that its wrappers add", function()
         files.write(c.dir .. "/policy.lua", POLICY)
         usher(0, "policy", "deploy", "policy.lua")
-        assert.equal("", run(0, 'usher "0.7" assert(usher.award "ann")'))
-        has(run(1, 'usher "0.7" assert(usher.award())'), "error: s.lua:1: award needs `who`")
+        assert.equal("", run(0, 'assert(usher.award "ann")'))
+        has(run(1, 'assert(usher.award())'), "error: s.lua:1: award needs `who`")
         has(usher(1, "script", "check", "s.lua"), "award needs `who`")
-        run(0, 'usher "0.7" assert(usher.order(usher.book("1", "bob", "A4").id).loyalty == 5)')
+        run(0, 'assert(usher.order(usher.book("1", "bob", "A4").id).loyalty == 5)')
     end)
 
-    it("checks the console's run, also in a scratch copy, and leaves the console's own version alone", function()
-        files.write(c.dir .. "/bad.lua", 'usher "0.7" print "begun" usher.cancel "X"')
-        files.write(c.dir .. "/good.lua", 'usher "0.7" print "good"')
-        files.write(c.dir .. "/own.lua", 'usher "0.7" print(assert(usher.twice(21)).n)')
-        local _, out, err = process.run({ cluster.usher, "console" }, { cwd = c.dir,
-            env = { USHER_ADDR = c:addresses() }, input = table.concat({ "run bad.lua", "run good.lua", "print(unset)",
-                "scratch", 'command { name = "twice", args = { { "n", "int" } }, \z
-                    run = function(_, req) return { n = 2 * req.n } end }', "run own.lua", "run bad.lua", "" }, "\n") })
-        assert.matches("^good\nnil\n.*42\n$", out, err)
-        assert.equal(2, select(2, err:gsub("bad.lua was not run", "")), err)
+    it("checks the console's run, also in a scratch copy", function()
+        files.write(c.dir .. "/bad.lua", 'print "begun" usher.cancel "X"')
+        files.write(c.dir .. "/good.lua", 'print "good"')
+        files.write(c.dir .. "/own.lua", 'print(assert(usher.twice(21)).n)')
+        local function console(...)
+            return select(2, process.run({ cluster.usher, "console" },
+                { cwd = c.dir, env = { USHER_ADDR = c:addresses() }, input = table.concat({ ... }, "\n") .. "\n" }))
+        end
+        local out, err = console("run good.lua", "run bad.lua")
+        assert.equal("good\n", out)
+        has(err, "bad.lua was not run")
+        out, err = console("scratch", 'command { name = "twice", args = { { "n", "int" } }, \z
+            run = function(_, req) return { n = 2 * req.n } end }', "run own.lua", "run bad.lua")
+        assert.matches("42\n$", out, err)
+        has(err, "bad.lua was not run")
         assert.not_matches("own.lua:", err)
     end)
 
@@ -343,15 +349,17 @@ describe("the check of scripts", function()
             'every("1h", function() print(os.date()) end)'
         files.write(c.config, (files.read(c.config):gsub("scripts = {}", ("scripts = { %q, extra }"):format(path))))
         files.write(c.dir .. "/timers.lua", text)
-        files.write(path, 'usher "0.7" require "timers"')
+        files.write(path, 'require "timers"')
         local output = usher(1, "config", "check", "--file", "config.lua")
         has(output, "timers.lua:1: there is no global 'os'")
         has(output, "'extra' is undefined")
         has(select(2, c:call(1, "scripts", "reload")), "timers.lua:1: there is no global 'os'")
         assert.same({}, c:must(1, "scripts", "hooks"))
         files.write(path, text)
-        has(usher(0, "config", "check", "--file", "config.lua"), "no global 'os'")
-        has(usher(0, "scripts", "reload"), "no global 'os'")
+        has(usher(1, "scripts", "reload"), "night.lua:1: there is no global 'os'")
+        files.write(path, (text:gsub("os%.", "")))
+        usher(0, "config", "check", "--file", "config.lua")
+        usher(0, "scripts", "reload")
         assert.equal(1, #c:must(1, "scripts", "hooks"))
     end)
 end)

@@ -22,7 +22,7 @@ describe("a client script", function()
 
     local function run(text, args, input)
         save(text)
-        return process.run({ cluster.usher, "run", path, table.unpack(args or {}) },
+        return process.run({ cluster.usher, "run", "--yes", path, table.unpack(args or {}) },
             { env = { USHER_ADDR = c:addresses() }, input = input })
     end
 
@@ -67,7 +67,7 @@ describe("a client script", function()
             ['local f <close> = %s f:write "new" error "x"'] = "old", ['%s:write "new":close() error "x"'] = "new",
             ['local f <close> = %s f:write "new" exit(1)'] = "new" } do
             cluster.write(file, "old")
-            local status, _, err = run('usher "0.8" ' .. text:format 'assert(script.open(arg[1], "w"))', { file })
+            local status, _, err = run(text:format 'assert(script.open(arg[1], "w"))', { file })
             assert.same({ 1, expected, expected == "old" },
                 { status, files.read(file), err:find "stays as it was" ~= nil }, text)
         end
@@ -75,27 +75,29 @@ describe("a client script", function()
 
     it("says after a failure how many writes were made", function()
         local status, _, err = run [[
-            usher.set("a", 1) usher.set { "b", 1, dry_run = true } usher.book("1", "ann", "Z9") usher.events()
-            script.batch { { "set", "c", 1 }, { "cancel", "none" }, { "book", "1", "ann", "A60" },
-                { "book", "1", "ann", "A59", "--dry-run" } }
+            assert(usher.set("a", 1) and usher.set { "b", 1, dry_run = true } and not usher.book("1", "ann", "Z9"))
+            assert(usher.events() and script.batch { { "set", "c", 1 }, { "cancel", "none" },
+                { "book", "1", "ann", "A60" }, { "book", "1", "ann", "A59", "--dry-run" } })
             error "stop"]]
         assert.equal(1, status)
         assert.matches("\nBADARG .*\n3 writes were made, the last by `book` for order %w+; .*%-%-resume", err)
         assert.matches("\nno writes were made[^\n]*\n$", (select(3, run 'error "stop"')))
-        assert.matches("^warning: run [^\n]*\n1 write was made", (select(3, run 'assert(usher.set("a", 2)) exit(3)')))
+        assert.matches("^warning: %-%-again [^\n]*\n1 write was made",
+            (select(3, run('assert(usher.set("a", 2)) exit(3)', { "--again" }))))
         assert.same({ 3, "", "" }, { run "exit(3)" })
     end)
 
     it("counts each script of a console separately", function()
-        save 'usher.set("a", 3) error "stop"'
+        save 'assert(usher.set("a", 3)) assert(not arg[1])'
         local _, _, err = process.run({ cluster.usher, "console" },
-            { env = { USHER_ADDR = c:addresses() }, input = ("run %s\n"):format(path):rep(2) })
-        assert.equal(2, select(2, err:gsub("\n1 write was made", "")), err)
+            { env = { USHER_ADDR = c:addresses() }, input = ("run --yes %s\nrun --yes %s stop\n"):format(path, path) })
+        assert.matches("\n1 write was made", err)
     end)
 
     it("shows progress in a terminal, and stops on Ctrl-C while it waits for input", function()
-        save 'for i = 1, 15 do usher.set("n", i) sleep(0.1) end sleep(0.2) usher.set("n", 0) script.stdin:read()'
-        local t = terminal.start({ cluster.usher, "run", path },
+        save [[for i = 1, 15 do assert(usher.set("n", i)) sleep(0.1) end
+            sleep(0.2) assert(usher.set("n", 0)) script.stdin:read()]]
+        local t = terminal.start({ cluster.usher, "run", "--yes", path },
             { dir = uv.cwd() .. "/" .. c.dir, env = { USHER_ADDR = c:addresses() } })
         finally(function() t:close() end)
         t:wait " writes so far"
@@ -105,8 +107,11 @@ describe("a client script", function()
     end)
 
     it("says how many writes were made when its node dies", function()
-        save 'for i = 1, 60 do usher.book("1", "ann", "A" .. i) if i == 23 then print "half" sleep(60) end end'
-        local client = process.start({ cluster.usher, "run", path },
+        save [[for i = 1, 60 do
+            assert(usher.book("1", "ann", "A" .. i))
+            if i == 23 then print "half" sleep(60) end
+        end]]
+        local client = process.start({ cluster.usher, "run", "--yes", path },
             { env = { USHER_ADDR = c:addresses() }, out = c.dir .. "/client.log" })
         process.wait_for("23 writes", 30, function() return client:output():find "half" end)
         c:kill(1)

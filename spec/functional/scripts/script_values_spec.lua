@@ -13,22 +13,21 @@ describe("a script", function()
 
     local function run(code)
         cluster.write(c.dir .. "/script.lua", code)
-        local status, _, err = c:run("run", c.dir .. "/script.lua")
+        local status, _, err = c:run("run", "--yes", c.dir .. "/script.lua")
         assert.equal(0, status, err)
     end
 
     it("does not take a missing seat for all seats", function()
         run [[assert(usher.add_event("pair", '[{"row":"A","seats":2}]'))
             local order = assert(usher.book("pair", "ann", "A1", "A2", nil))
-            assert(select(3, usher.cancel(order.id, nil)) == "BADARG")
+            assert(select(2, pcall(usher.cancel, order.id, arg[1])):find "is nil")
             assert(usher.order(order.id).status == "booked")
             assert(usher.remove_event { "pair", cancel_orders = true })]]
     end)
 
-    it("cannot lose a filter to a nil, from version 0.7 on", function()
+    it("cannot lose a filter to a nil", function()
         cluster.write(c.dir .. "/lists.lua", "return function(event) return usher.orders { event = event } end")
         run [[#!/usr/bin/env usher
-            usher "0.7"
             assert(usher.add_event("wide", '[{"row":"A","seats":2}]'))
             local none = arg[1]
             local id = assert(usher.hold { "wide", "ann", "A1", "A2", ttl = none }).id
@@ -53,17 +52,22 @@ describe("a script", function()
             (assert)(usher.orders(page))
             assert(usher.cancel { id, seats = none or false }.status == "cancelled")
             assert(usher.remove_event { "wide", cancel_orders = true })]]
-        run "assert(usher.orders { event = arg[1] })"
     end)
 
     it("never sends nil as text", function()
-        run [[assert(select(3, usher.book("1", nil, "A1")) == "BADARG")
-            assert(select(3, usher.call("book", "1", false, "A1")) == "BADARG")
-            assert(not pcall(usher.book, { "1", nil, "A1" }))
-            assert(not pcall(usher.book, { "1", "ann", seats = { "A1", nil, "A3" } }))
-            assert(not pcall(require("usher.script").batch, { { "block", "1", "A9" }, { "book", "1", nil, "A1" } }))
+        run [[local none = arg[1]
+            for _, slip in ipairs {
+                function() return usher.book("1", none, "A1") end,
+                function() return usher.call("book", "1", none or false, "A1") end,
+                function() return usher.book { "1", none, "A1" } end,
+                function() return usher.book { "1", "ann", seats = { "A1", none, "A3" } } end,
+                function()
+                    return require("usher.script").batch { { "block", "1", "A9" }, { "book", "1", none, "A1" } }
+                end,
+            } do
+                assert(not pcall(slip))
+            end
             assert(usher.set("k", 1) and usher.set("k", nil) and not usher.get "k")]]
-        run [[usher "0.7"; assert(not pcall(function() return usher.book("1", arg[1], "A1") end))]]
         assert.same({}, c:must(1, "seats", "1").taken)
     end)
 
@@ -71,21 +75,20 @@ describe("a script", function()
         run [[assert(usher.hold { "1", "ann", "A1", ttl = 600 / 2 })
             assert(usher.hold("1", "ann", "A2", "--ttl", 601 / 2))
             assert(usher.book { "1", "ann", "A3", set_price = 19.99 * 100 }.price == 1999)
-            assert(not usher.book { "1", "ann", "A4", set_price = 5 / 2 })
+            assert(not usher.book { "1", "ann", "A4", set_price = tonumber "2.5" })
             assert(usher.orders { since = now() / 1 })
             assert(not require("usher.script").batch { { "hold", "1", "ann", "A5", "--ttl", 600 / 2 } }[1])]]
         assert.equal(0, (c:run("console", "-c", "hold 1 ann A6 --ttl $(600 / 2)")))
     end)
 
-    it("stores a value with its type once it declares 0.7", function()
-        run [[usher "0.7"
+    it("stores a value with its type", function()
+        run [[
             for _, value in ipairs { "4711", "null", "[x", "--dry-run", "", 5, 0.5, false, { "ann" }, json.list {} } do
                 assert(usher.set("a", value))
                 assert(usher.set { "b", value })
                 assert(usher.set { key = "c", value = value })
                 for key in ("abc"):gmatch "." do assert(json.encode(usher.get(key).value) == json.encode(value)) end
             end]]
-        run [[usher "0.6"; assert(usher.set("a", "4711").value == 4711)]]
     end)
 
     it("may join events with commas", function()

@@ -24,7 +24,7 @@ describe("scripts", function()
         return path
     end
 
-    local function run(text, ...) return usher { "run", script(text), ... } end
+    local function run(text, ...) return usher { "run", "--yes", script(text), ... } end
 
     local function task(name)
         return process.wait_for(name .. " is running", 30, function()
@@ -36,11 +36,12 @@ describe("scripts", function()
 
     describe("run by a client", function()
         it("raise an error with the line and the closest name for an unknown command", function()
-            local status, out, err = usher({ "run", "-" }, "usher.events()\nusher.boook{}\nprint 'not reached'")
+            local status, out, err = usher({ "run", "-" },
+                "local name = ('boook'):lower()\nassert(usher[name] {})\nprint 'not reached'")
             assert.equal(1, status, out)
             assert.truthy(err:find("stdin:2: unknown command 'boook'; did you mean 'book'?", 1, true), err)
             assert.falsy(out:find("not reached", 1, true))
-            status, out, err = usher({ "run", "-" }, "print(select(3, usher.call 'boook'))")
+            status, out, err = usher({ "run", "-" }, "print(select(3, usher.call(('boook'):lower())))")
             assert.equal(0, status, err)
             assert.truthy(out:find("NOTFOUND", 1, true), out)
         end)
@@ -237,7 +238,7 @@ describe("scripts", function()
             end
             print("all done")]])
         local out = c.dir .. "/failover.txt"
-        local running = process.start({ cluster.usher, "run", path },
+        local running = process.start({ cluster.usher, "run", "--yes", path },
             { env = { USHER_ADDR = c.nodes[at].address }, out = out })
         process.wait_for("the script is running", 30, function() return running:output():find("going", 1, true) end)
         c:kill(leader)
@@ -363,7 +364,7 @@ false there is no time zone `Europe/Nowhere`
 
     describe("bundled with Usher", function()
         local function shipped(name, ...)
-            local status, out, err = usher({ "run", "lua/scripts/" .. name, ... }, nil, 60)
+            local status, out, err = usher({ "run", "--yes", "lua/scripts/" .. name, ... }, nil, 60)
             return status, out .. err
         end
 
@@ -391,8 +392,8 @@ false there is no time zone `Europe/Nowhere`
 
         it("load-test an event and leave it unchanged", function()
             local before = c:must(1, "event", "1", "--linearizable").counts
-            local status, out, err = usher({ "run", "-w", "json", "lua/scripts/load-test.lua", "1", "15", "2" },
-                nil, 60)
+            local status, out, err = usher({ "run", "--yes", "-w", "json", "lua/scripts/load-test.lua", "1", "15",
+                "2" }, nil, 60)
             assert.equal(0, status, out .. err)
             local figures = json.decode(out)
             assert.equal(15, figures.bookings)
@@ -501,37 +502,6 @@ false there is no time zone `Europe/Nowhere`
             local _, why = c:json(2, "upgrade", order.order, "circle")
             assert.truthy(why:find("^DENIED circle costs less"), why)
             c:must(2, "book", "u", "bob", "C1") -- Ann's old seats are free.
-        end)
-
-        it("provide the commands of the older Python console", function()
-            local text = c:must(1, "add-showtime", "99", '[{"row":"A","seats":5}]', "Metropolis", "20:00")
-            assert.truthy(text:find("Showtime 99 added: 5 seats", 1, true), text)
-            text = c:must(2, "reserve-seat", "99", "ann", "A1")
-            assert.truthy(text:find("^Seat A1 of showtime 99 is reserved for ann, order "), text)
-            text = c:must(2, "reserve-seat", "99", "ann", "A1")
-            assert.truthy(text:find("is already reserved for ann", 1, true), text)
-            local once = c:must(2, "reserve-seat", "99", "ann", "A2", "--request", "classic-1")
-            assert.equal(once, c:must(3, "reserve-seat", "99", "ann", "A2", "--request", "classic-1"))
-            c:must(2, "cancel-seat", "99", "A2")
-            local _, why = c:json(3, "reserve-seat", "99", "bob", "A1")
-            assert.truthy(why:find("^TAKEN seat A1 of event 99 is booked"), why)
-            local show = process.wait_for("node 3 catches up", 30, function()
-                for _, found in ipairs(c:must(3, "get-showtimes")) do
-                    if found.id == "99" and found.reserved == 1 then return found end
-                end
-            end)
-            assert.equal("Metropolis", show.movie)
-            c:catch_up()
-            local state = c:must(2, "get-state", "99")
-            assert.same({ A1 = "booked" }, state[1].reservedSeats)
-            assert.truthy(c:must(1, "get-logs", "5"):find("book 99 ann A1", 1, true))
-            assert.truthy(#c:must(1, "get-raw-logs", "5") >= 5)
-            local status = c:must(1, "get-node-status")
-            assert.equal(c.nodes[1].address, status.self)
-            assert.equal(2, status.partner_nodes_count)
-            assert.equal(2, status["partner_node_status_server_" .. c.nodes[2].address])
-            _, why = c:json(1, "remove-showtime", "99")
-            assert.truthy(why:find("^CONFLICT"), why)
         end)
     end)
 end)

@@ -20,9 +20,6 @@ describe("a cluster", function()
         for i = 1, 3 do files.write(("%s/%d.lua"):format(dir, i), SCRIPT:format(1)) end
         c = cluster.new { profile = 'scripts = { (env("SCRIPT", "lua/hooks/mirror.lua")) }',
             env = function(i) return { SCRIPT = ("%s/%d.lua"):format(dir, i) } end }
-        for i = 1, 3 do
-            process.wait_for("feature level 7", 60, function() return c:must(i, "status").feature_level >= 7 end)
-        end
     end)
     teardown(function()
         c:close()

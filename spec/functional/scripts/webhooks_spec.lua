@@ -158,7 +158,6 @@ describe("webhooks", function()
         c = cluster.new { n = 1, profile = profile(shop.port, 'events = { "booked", "cancelled" }') }
         c:must(1, "add-event", "1", '[{"row":"A","seats":6}]')
         c:must(1, "book", "1", "ann", "A1")
-        process.wait_for("feature level 4", 20, function() return c:must(1, "status").feature_level >= 4 end)
         c:must(1, "cancel-event", "1")
         c:must(1, "uncancel-event", "1")
         local list = process.wait_for("three messages", 20, function() return #taken(shop) >= 3 and taken(shop) end)

@@ -1,7 +1,7 @@
 -- Tests what job:mail_failed does with each error of `mail`.
 local test = require "usher.test"
 
-local SOURCE = [[return plugin { name = "p", usher = "0.4", needs = { mail = true },
+local SOURCE = [[return plugin { name = "p", needs = { mail = true },
     hooks = { booked = function(tx, order) tx:enqueue("send", { discard = order.customer == "stranger" }) end },
     jobs = { send = function(_, job)
         local sent, problem, code = mail { to = "ann@example.org", subject = "Hello", text = "Hello" }

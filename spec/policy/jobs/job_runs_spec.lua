@@ -8,16 +8,16 @@ end]]
 local PLAIN = CREDIT:format 'usher.each("orders", { event = "1" })'
 local UNITS = CREDIT:format 'script.units("credit", usher.each("orders", { event = "1" }))'
 
-describe("a scheduled job for 0.8", function()
+describe("a scheduled job", function()
     local house
     local function open(options)
         options.rows, options.policy = { "A: ..." }, "return policy { price = function() return 1000 end }"
         house = test.house(options)
         for i, name in ipairs { "ann", "bob", "cy" } do house:grants { "book", "1", name, "A" .. i } end
     end
-    local function with_script(body, options, level)
-        open { feature_level = level }
-        house:script(([[usher "0.8" local script = require "usher.script"
+    local function with_script(body, options)
+        open {}
+        house:script(([[local script = require "usher.script"
             on_job("night", function(job) %s end, %s)]]):format(body, options or '{ schedule = "03:00" }'))
         house:grants "enqueue night"
     end
@@ -44,7 +44,7 @@ describe("a scheduled job for 0.8", function()
 
     it("resumes in a plugin, whose notes only an admin can read", function()
         open { plugins = { ([[local script = require "usher.script"
-            return plugin { name = "p", usher = "0.8", needs = { commands = { "orders", "goodwill" } },
+            return plugin { name = "p", needs = { commands = { "orders", "goodwill" } },
                 jobs = { night = { schedule = "03:00", run = function(ctx, job)
                     ctx:set("started", now()) ctx:set("attempt", job.attempt) %s
                 end } } }]]):format((UNITS:gsub(" do\n", ' do ctx:set("n", (ctx:get "n" or 0) + 1)\n'))) } }
@@ -70,12 +70,6 @@ describe("a scheduled job for 0.8", function()
         with_script("script.limit { money = 100 } " .. UNITS)
         assert.matches("limit of 100", house:advance("5s")[2].error)
         assert.same({ 900, 1000, 1000 }, prices())
-    end)
-
-    it("does not write during an upgrade", function()
-        with_script(UNITS, nil, 7)
-        assert.matches("every node has version 0.8.0", house:run_jobs()[1].error)
-        assert.same({ 1000, 1000, 1000 }, prices())
     end)
 
     it("is the only kind of job that is a run", function()

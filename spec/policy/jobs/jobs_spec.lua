@@ -142,6 +142,12 @@ describe("jobs", function()
         assert.not_equal(id, job.id)
     end)
 
+    it("cannot repeat after a number without a unit", function()
+        run "enqueue poll"
+        house:run_jobs(function(job) job:repeat_after(30) end)
+        assert.matches("takes a duration", house:jobs()[1].error)
+    end)
+
     it("record a repeated outcome once", function()
         run "add a"
         local job = house:jobs()[1]
@@ -264,7 +270,7 @@ describe("jobs", function()
 
     it("reject invalid names and options", function()
         for _, line in ipairs {
-            "add a/b", "add ''", "add " .. ("n"):rep(65), [[add a '{"at":1,"delay":1}']], [[add a '{"key":""}']],
+            "add a/b", "add ''", "add " .. ("n"):rep(65), [[add a '{"at":1,"delay":"1s"}']], [[add a '{"key":""}']],
             [[add a '{"attempts":0}']], [[add a '{"delay":9223372036854775807}']], "jobs pause 'a b'",
             "jobs list --state dead --after x", "finish-jobs {}", "finish-jobs [1]", [=[finish-jobs '[{"id":"x"}]']=],
         } do

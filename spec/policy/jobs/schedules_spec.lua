@@ -91,7 +91,7 @@ describe("a scheduled job", function()
     end)
 
     it("of a plugin runs while that is enabled", function()
-        local house = house_at("2031-01-01 12:00", nil, { plugins = { [[return plugin { name = "p", usher = "0.7",
+        local house = house_at("2031-01-01 12:00", nil, { plugins = { [[return plugin { name = "p",
             jobs = { night = { schedule = "03:00",
                 run = function(ctx, job) ctx:set("day", job.data.date) end } } }]] } })
         assert.same({ "01-02 03:00" }, times(house:advance "24h"))
@@ -102,7 +102,7 @@ describe("a scheduled job", function()
     end)
 
     it("of a plugin that is installed again waits for its next time", function()
-        local text = [[return plugin { name = "p", usher = "0.7",
+        local text = [[return plugin { name = "p",
             jobs = { night = { schedule = "03:00", run = function() end } } }]]
         local house = house_at("2031-01-01 12:00", nil, { plugins = { text } })
         house:advance "1m"
@@ -110,18 +110,6 @@ describe("a scheduled job", function()
         house:pass "3d"
         house:install(text)
         assert.same({ "01-05 03:00" }, times(house:advance "24h"))
-    end)
-
-    it("waits for the end of an upgrade", function()
-        local house = house_at("2031-01-01 02:59", script "03:00", { feature_level = 6 })
-        assert.same({}, house:advance "2m")
-        assert.equal("CONFLICT", select(2, house:run "schedule-job night 03:00").code)
-        for _, part in ipairs { 'jobs = { a = { schedule = "03:00", run = function() end } }',
-            "needs = { cluster = true }" } do
-            local plugins = { ('return plugin { name = "p", %s }'):format(part) }
-            assert.error_matches(function() house_at("2031-01-01", nil, { feature_level = 6, plugins = plugins }) end,
-                "CONFLICT")
-        end
     end)
 
     it("needs a valid schedule", function()

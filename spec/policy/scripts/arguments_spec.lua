@@ -12,9 +12,8 @@ describe("a script's arguments to a command", function()
     end)
     after_each(function() os.remove(path) end)
 
-    local function run(code, version)
-        files.write(path, ('usher "%s" local null, none = require("cjson").null, arg[1]\n%s')
-            :format(version or "0.7", code))
+    local function run(code)
+        files.write(path, 'local null, none = require("cjson").null, arg[1]\n' .. code)
         return house:run_script(path)
     end
 
@@ -39,18 +38,17 @@ describe("a script's arguments to a command", function()
         } do
             assert.matches(message, run("usher." .. call).message or call, 1, true)
         end
-        assert.matches("the key `type`", run('usher.book { "1", "ann", { "A1", type = "child" } }', "0.8").message)
+        assert.matches("the key `type`", run('usher.book { "1", "ann", { "A1", type = "child" } }').message)
         assert.equal("free", house:status "A1")
     end)
 
-    it("lose no filter to a nil with 0.8, however and wherever the table is written", function()
+    it("lose no filter to a nil, however and wherever the table is written", function()
         local module = path:match "[^/]*$" .. "_filter"
         files.write(path .. "_filter.lua", "return function(e) return { event = e } end")
         finally(function() os.remove(path .. "_filter.lua") end)
         for _, code in ipairs { 'assert(usher.orders { ["event"] = none })',
             ("assert(usher.orders(require %q(none)))"):format(module) } do
-            assert.matches("`event` of orders is nil", run(code, "0.8").message)
-            assert.equal(0, run(code).status)
+            assert.matches("`event` of orders is nil", run(code).message)
         end
         assert.matches("`where` of events is nil", run("usher.events { where = { bus = 7, route = none } }").message)
     end)

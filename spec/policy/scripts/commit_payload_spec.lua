@@ -2,7 +2,7 @@
 local json = require "cjson"
 local test = require "usher.test"
 
-local SCRIPT = [[usher "0.8"
+local SCRIPT = [[
 on("commit", function(entry) append("commits", json.encode(entry) .. "\n") end)]]
 
 describe("the payload of `commit`", function()

@@ -5,7 +5,7 @@ local test = require "usher.test"
 local COUNT, FIRST, HOUR = 1100, 4102444800000, 3600000
 
 -- `visit` gets each row and its position, and `key` is the field that tells rows apart.
-local LOOP = [[usher "0.7"
+local LOOP = [[
 local seen, count = {}, 0
 for row in usher.each(%s) do
     assert(not seen[row.%s], "a row came twice")

@@ -2,11 +2,11 @@
 local files = require "spec.support.files"
 local test = require "usher.test"
 
-local BOOK = [[for seat in script.units("book", { "A1", "A2", "A1" }) do assert(usher.book { "1", "ann", seat }) end ]]
+local BOOK = [[for seat in script.units("book", { "A1", "A2" }) do assert(usher.book { "1", "ann", seat }) end ]]
 
 describe("a script's run", function()
     local house, path
-    local function open(level) house = test.house { rows = { "A stalls: ......" }, feature_level = level } end
+    local function open() house = test.house { rows = { "A stalls: ......" } } end
     before_each(function()
         path = os.tmpname()
         open()
@@ -18,19 +18,18 @@ describe("a script's run", function()
         return house:run_script(path, ...)
     end
 
-    it("does each key once, and stores no personal argument", function()
+    it("stores no personal argument", function()
         local result = run(BOOK, "1", "--name=Ann Lee", "ann@example.org", "2099-01-05", "--to=2099-01-05T20:00Z",
             "2099-01-05-ann")
         assert.same({ status = 0, output = "" }, result)
-        assert.matches("skipped 1 .* A1", result.stderr)
         local row = house:grants("runs")[1]
         assert.same({ 2, "finished", " 1 --name=? ? 2099-01-05 --to=2099-01-05T20:00Z ?" },
             { row.writes, row.outcome, row.script:match " .*" })
         assert.same({}, house:grants("run-progress 1 note").values)
     end)
 
-    it("fails at a repeated key with 0.8", function()
-        local result = run('usher "0.8" ' .. BOOK)
+    it("fails at a repeated key", function()
+        local result = run((BOOK:gsub('"A2"', '"A2", "A1"')))
         assert.same({ 1, "BADARG" }, { result.status, result.code })
         assert.matches("the key A1 occurs twice", result.message)
     end)
@@ -75,7 +74,7 @@ describe("a script's run", function()
         end
     end)
 
-    it("says once if it is resumed with another script or other input, however it reads that", function()
+    it("is not resumed with another script or other input, however it reads that", function()
         local LOOP = 'for row in script.units("set", %s) do assert(usher.set { row, 1 }) end'
         local MONDAY = "a\nb\nc\nd\n"
         for _, rows in ipairs { "script.open(arg[1]):lines()", 'script.stdin:read "a":gmatch "%a"',
@@ -83,29 +82,18 @@ describe("a script's run", function()
             for _, case in ipairs { { "", MONDAY, "" }, { "", "x\ny\nz\n", "input" }, { "", "", "input" },
                 { " -- changed", MONDAY, "script's text" } } do
                 open()
-                local function warnings(ending, text, options)
+                local function differences(ending, text, options)
                     options.input, options.files = text, { ["in"] = text }
-                    local stderr, found = run('usher "0.8" ' .. LOOP:format(rows) .. ending, "in", options).stderr, ""
-                    for what in stderr:gmatch "warning: The ([^\n]-) differs" do found = found .. what end
-                    return found
+                    local result = run(LOOP:format(rows) .. ending, "in", options)
+                    return result.code == "CONFLICT" and result.message:match "The (.-) differs" or ""
                 end
-                warnings("", MONDAY, { max_writes = 2 })
-                assert.equal(case[3], warnings(case[1], case[2], { resume = 1, max_writes = 3 }), rows)
-                assert.equal("", warnings(case[1], case[2], { resume = 1 }), rows)
+                differences("", MONDAY, { max_writes = 2 })
+                assert.equal(case[3], differences(case[1], case[2], { resume = 1, max_writes = 3 }), rows)
+                assert.equal(case[3] == "" and 3 or 2, house:grants("runs")[1].writes, rows)
+                differences("", MONDAY, { resume = 1 })
+                assert.equal("finished", house:grants("runs")[1].outcome, rows)
             end
         end
-    end)
-
-    it("is not resumed with other input, with 0.9", function()
-        local code = [[usher "0.9"
-            for row in script.units("set", script.stdin:lines()) do assert(usher.set { row, 1 }) end]]
-        run(code, { input = "a\nb\nc\n", max_writes = 1 })
-        for _, input in ipairs { "x\ny\n", "" } do
-            local result = run(code, { input = input, resume = 1, max_writes = 9 })
-            assert.same({ 1, "CONFLICT", 1 }, { result.status, result.code, house:grants("runs")[1].writes })
-            assert.matches("The input differs", result.message)
-        end
-        assert.equal(0, run(code, { input = "a\nb\nc\n", resume = 1, max_writes = 9 }).status)
     end)
 
     it("does not miss the input that its finished units have read", function()
@@ -141,7 +129,7 @@ describe("a script's run", function()
     end)
 
     it("blocks starts while it has failed, unless it is repeatable or set aside", function()
-        local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
+        local code = 'for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
         local function blocks(id) return house:grants("runs " .. id)[1].blocks_starts end
         local function interrupted(text, ...)
             local id = run(text, ...).id
@@ -177,24 +165,24 @@ describe("a script's run", function()
     end)
 
     it("stops a start with other arguments until it is finished", function()
-        local code = 'usher "0.8" for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
+        local code = 'for n in script.units("set", { 1, 2 }) do assert(usher.set { "n", n }) end'
         local first = run(code, "first.csv", { max_writes = 1 })
         assert.equal("CONFLICT", run(code, "second.csv").code)
         assert.equal(0, run(code, "first.csv", { resume = first.id }).status)
         assert.equal("", run(code, "third.csv").stderr)
     end)
 
-    it("warns of repeating its credits after a thousand other runs", function()
+    it("remembers that it has moved money after a thousand other runs", function()
         house = test.house { rows = { "A: .." }, policy = "return policy { price = function() return 900 end }" }
         local order = house:grants("book 1 ann A1").order
         local code = 'assert(usher.goodwill { arg[1], 100, reason = "late" })'
         assert.equal(0, run(code, order).status)
         for _ = 1, 1000 do house:grants [[record-run begin '{"token":1}']] end
-        assert.matches("is already finished", run(code, order).stderr)
+        assert.equal("finished", house:grants("runs 1")[1].outcome)
     end)
 
-    it("takes an option that was not given as no filter with 0.8, but no other nil", function()
-        local code = [[usher "0.8" local given, other = script.arguments { options = { { "event", "string" } } }, {}
+    it("takes an option that was not given as no filter, but no other nil", function()
+        local code = [[local given, other = script.arguments { options = { { "event", "string" } } }, {}
             assert(usher.orders { event = %s })]]
         assert.equal(0, run(code:format "given.event").status)
         for _, value in ipairs { "given.evnt", "other.event" } do
@@ -212,7 +200,7 @@ describe("a script's run", function()
         run([[local all = {}
             for i = 1, 600 do all[i] = i end
             for i in script.units("n", all) do assert(usher.set { "n", i }) end
-            exit(1)]], "many")
+            exit(1)]], "many", { again = true })
         house:pass "167h"
         assert.equal(2, #house:grants "runs")
         assert.truthy(next(house:grants("run-progress 1 note").values))
@@ -224,17 +212,10 @@ describe("a script's run", function()
 
     it("outlasts a thousand finished runs if it is unfinished", function()
         run(BOOK .. "exit(1)")
-        assert.equal(0, run('assert(usher.set { "n", 1 })', "other").status)
+        assert.equal(0, run('assert(usher.set { "n", 1 })', "other", { again = true }).status)
         for _ = 1, 1000 do house:grants [[record-run begin '{"token":1}']] end
         assert.equal("unfinished", house:grants("runs 1")[1].outcome)
         house:refuses("runs 2", { code = "NOTFOUND" })
-    end)
-
-    it("works without a record during an upgrade, but accepts no limit", function()
-        open(6)
-        assert.equal("CONFLICT", run("script.limit { writes = 1 } " .. BOOK).code)
-        assert.equal(0, run(BOOK).status)
-        assert.same({ "booked", {} }, { house:status "A2", house:grants "runs" })
     end)
 
     it("stops a batch at its limit", function()

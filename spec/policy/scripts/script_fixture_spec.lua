@@ -40,7 +40,7 @@ describe("house:run_script", function()
     end)
 
     it("interrupts a run at a limit, and resumes it", function()
-        local house, code = new_house(), [[usher "0.7"
+        local house, code = new_house(), [[
             for order in script.units("free", usher.each("orders", { status = "booked" })) do
                 assert(usher.cancel(order.id))
                 assert(usher.block("1", order.seats[1].label))
@@ -48,7 +48,7 @@ describe("house:run_script", function()
         house:play "book 1 ann A1\nbook 1 bob A2"
         local first = run(house, code, { max_writes = 3 })
         assert.same({ "LIMIT", "free" }, { first.code, house:status "A2" })
-        assert.equal("CONFLICT", run(house, 'usher "0.7" assert(usher.block("1", "A6"))').code)
+        assert.equal("CONFLICT", run(house, 'assert(usher.block("1", "A6"))').code)
         assert.same({ status = 0, output = "" }, run(house, code, { resume = first.id }))
         assert.equal("blocked", house:status "A2")
     end)
@@ -76,7 +76,7 @@ describe("house:script", function()
     it("lets commands, expiries, deployments and the handlers' own writes fire hooks", function()
         local house = new_house()
         house:grants "book 1 early A5"
-        house:script('usher "0.7"' .. HOOKS)
+        house:script(HOOKS)
         house:play "hold 1 ann A1\nhold 1 bob A1\nbook 1 cy A2 --dry-run\npass 1h\nbook 1 vip A2"
         assert.equal("blocked", house:status "A6")
         house:deploy "return policy {}"
@@ -85,10 +85,10 @@ describe("house:script", function()
         assert.error_matches(function() house:grants "book 1 bad A3" end, "no such customer")
     end)
 
-    it("fires the hooks of an older script only on request", function()
+    it("fires no hook with `hooks = false`", function()
         local quiet, firing = new_house(), new_house()
-        quiet:script(HOOKS)
-        firing:script(HOOKS, { hooks = true })
+        quiet:script(HOOKS, { hooks = false })
+        firing:script(HOOKS)
         for _, house in ipairs { quiet, firing } do house:grants "book 1 ann A1" end
         assert.is_nil(quiet:appended "seen")
         assert.equal("start;book A1 booked;", firing:appended "seen")

@@ -2,8 +2,6 @@
 require "usher.house.core"
 local changed_orders = require "node.scripts.runs.changed_orders"
 
-require("node.scripts.cluster_support").open { define = function() end, feature_level = function() return 8 end }
-
 --- Each entry of `log` is an order's ID and its mark, or false if the node has dropped it.
 local function run_with(log)
     local host = { applied = function() return #log end, sleep = function() end }

@@ -7,7 +7,7 @@ local mistakes = require "checker.scripts.mistakes"
 
 local function findings(kind, ...)
     local sources, texts = {}, {}
-    for i, text in ipairs { ... } do sources[i] = { name = i .. ".lua", kind = kind, text = 'usher "0.8" ' .. text } end
+    for i, text in ipairs { ... } do sources[i] = { name = i .. ".lua", kind = kind, text = text } end
     for i, found in ipairs(mistakes(sources, known_commands { is_complete = false, all = function() return {} end })) do
         texts[i] = found.text
     end
@@ -39,7 +39,7 @@ it("explains that a standard library is read-only", function()
 end)
 
 it("only warns of what a portable module uses in another Lua", function()
-    local found = mistakes({ { name = "1.lua", text = 'usher "0.8" require "compat"',
+    local found = mistakes({ { name = "1.lua", text = 'require "compat"',
         modules = { ["compat.lua"] = 'if _VERSION == "Lua 5.1" then loadstring "" end' } } },
         known_commands { is_complete = false, all = function() return {} end })
     assert.same({ 1, false }, { #found, found[1].is_error })

@@ -328,8 +328,7 @@ return {
         },
         errors = {
             BADARG = "The action does not accept this target or state.",
-            CONFLICT = "The job is not in a suitable state, changes are missing after a put-back, or a node still "
-                .. "runs a version without jobs.",
+            CONFLICT = "The job is not in a suitable state, or changes are missing after a put-back.",
             NOPERM = "`show` or `drop` is used without access `admin`.",
             NOTFOUND = "There is no job with this ID.",
         },

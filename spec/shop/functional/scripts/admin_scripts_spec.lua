@@ -34,16 +34,16 @@ describe("an admin script", function()
             assert(usher.set_code { arg[1] .. i, "gift-card", amount = 5000, currency = "EUR" })
         end]]
         local function preview(name, text)
-            return (select(2, shared.succeeds("--review", "--yes", file(name, 'usher "0.8" ' .. text), "SHOWN")))
+            return (select(2, shared.succeeds("--review", file(name, text), "SHOWN")))
         end
         setup(function() c:must(1, "policy", "deploy", "return policy { codes = {} }") end)
 
-        it("counts their value as money, unless it is for an earlier version", function()
-            local stopped = file("new.lua", 'usher "0.8" ' .. CARDS .. " -- stays interrupted")
+        it("counts their value as money", function()
+            local stopped = file("new.lua", CARDS .. " -- stays interrupted")
             local status, _, err = c:run("run", "--max-money=10000", stopped, "NEW")
             assert.same({ 1, "LIMIT", 2 }, { status, err:match "^%u+", #c:must(1, "codes") })
-            shared.succeeds("--max-money=1", file("old.lua", 'usher "0.7" ' .. CARDS), "OLD")
-            shared.succeeds("--max-money=0", file("same.lua", 'usher "0.8" ' .. CARDS), "OLD")
+            shared.succeeds("--max-money=15000", file("all.lua", CARDS), "ALL")
+            shared.succeeds("--max-money=0", file("same.lua", CARDS), "ALL")
         end)
 
         it("shows what codes are worth", function()

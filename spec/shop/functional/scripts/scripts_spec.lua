@@ -71,17 +71,5 @@ describe("scripts", function()
             assert.truthy(out:find("1 were released", 1, true), out)
             c:must(1, "remove-event", "show", "--cancel-orders")
         end)
-
-        it("list a production's dates as showtimes, on a plan that begins with dashes", function()
-            local show
-            c:must(1, "add-chart", "studio", "--- Stalls ---\nA 1-4\n")
-            c:must(1, "add-production", "nosferatu", "--title", "Nosferatu", "--chart", "studio",
-                "--zone", "Asia/Tokyo", "--currency", "JPY")
-            c:must(1, "add-dates", "nosferatu", "2099-03-01 19:30")
-            for _, found in ipairs(c:must(1, "get-showtimes")) do
-                if found.movie == "Nosferatu" then show = found end
-            end
-            assert.same({ "2099-03-01 19:30", "studio", 4 }, { show.time, show.theater, show.free })
-        end)
     end)
 end)
