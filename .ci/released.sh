@@ -1,17 +1,16 @@
 # shellcheck shell=bash
 
-# The released versions, against which spec/released checks that programs and stored data keep working.
+# The released versions, against which spec/released checks that stored data opens and that upgrades work.
 # spec/support/released.lua lists them, oldest first, and describes USHER_RELEASES.
 mapfile -t RELEASES < <(sed -n 's/.* commit = "\([0-9a-f]*\)".*/\1/p' spec/support/released.lua)
 
-# Unpacks the source of every release, and builds the previous one and those that USHER_RELEASES names.
+# Builds the previous release, and those that USHER_RELEASES names. The others need only their recordings.
 build_released() {
     local commit version named=",${USHER_RELEASES:-},"
     for commit in "${RELEASES[@]}"; do
-        unpack_release "$commit" || return
         version=$(sed -n "s/.* version = \"\(.*\)\", commit = \"$commit\".*/\1/p" spec/support/released.lua)
         if [[ $named == *,all,* || $named == *,$version,* || $commit == "${RELEASES[-1]}" ]]; then
-            build_release "$commit" || return
+            unpack_release "$commit" && build_release "$commit" || return
         fi
     done
 }

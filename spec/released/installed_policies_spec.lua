@@ -1,5 +1,5 @@
---- The previous release's templates pass their specs, and a cluster that runs one of its example policies sells the
---- same after the upgrade.
+--- The previous release's templates and example policies pass their specs, and a cluster that runs one of those
+--- policies sells the same after the upgrade. If that release is live, its shipped plugins pass their specs too.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
@@ -7,16 +7,43 @@ local releases = require "spec.support.released"
 
 local release = releases.previous
 
+local function assert_passes(kind, folder)
+    local status, out, err = process.run({ cluster.usher, kind, "test", release.tree .. "/" .. folder },
+        { seconds = 300 })
+    assert.equal(0, status, out .. err)
+    assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+end
+
+--- Returns the names of the folders in `parent` that have a spec.
+local function with_specs(parent)
+    local names = {}
+    for _, name in ipairs(releases.names_in(release, parent)) do
+        local has_spec = table.concat(releases.names_in(release, parent .. "/" .. name), " "):find "_spec%.lua"
+        names[#names + 1] = has_spec and name or nil
+    end
+    assert(#names >= 9)
+    return names
+end
+
 for _, kind in ipairs { "plugin", "policy", "script" } do
     it(("the template for a %s of version %s passes its specs"):format(kind, release.version), function()
-        local status, out, err = process.run { cluster.usher, "policy", "test",
-            release.tree .. "/lua/templates/" .. kind }
-        assert.equal(0, status, out .. err)
-        assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+        assert_passes("policy", "lua/templates/" .. kind)
+    end)
+end
+
+for _, name in ipairs(with_specs "lua/policy") do
+    it(("the policy %s of version %s passes its specs"):format(name, release.version), function()
+        assert_passes("policy", "lua/policy/" .. name)
     end)
 end
 
 if not release.is_live then return end
+
+for _, name in ipairs(with_specs "lua/plugins") do
+    it(("the plugin %s of version %s passes its specs"):format(name, release.version), function()
+        assert_passes("plugin", "lua/plugins/" .. name)
+    end)
+end
 
 local CHART = json.encode { rows = { { row = "A", seats = 8, category = "stalls" } },
     areas = { { name = "HALL", capacity = 99, category = "field" },
@@ -25,13 +52,12 @@ local CHART = json.encode { rows = { { row = "A", seats = 8, category = "stalls"
 local TICKETS = { school = { "HALL*14=student", "HALL*1=teacher" }, festival = { "HALL*2" },
     airline = { "ECONOMY*2" }, desks = { "A1" } }
 
-for _, folder in ipairs(releases.find_lua(release, "^policy/[^/]+$")) do
-    local name = folder.name:match "[^/]+$"
+for _, name in ipairs(releases.names_in(release, "lua/policy")) do
     it(("the policy %s of version %s keeps selling"):format(name, release.version), function()
         local c = cluster.new { n = 1, program = release.program }
         finally(function() c:close() end)
         local status, out, err = process.run { release.program, "--at", c:addresses(), "policy", "deploy",
-            release.tree .. "/" .. folder.path, "--no-test" }
+            release.tree .. "/lua/policy/" .. name, "--no-test" }
         assert.equal(0, status, out .. err)
         local attributes = json.encode { start = os.date("!%Y-%m-%d %H:%M", os.time() + 10 * 86400) }
         local function hold(event)

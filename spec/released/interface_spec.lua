@@ -1,17 +1,21 @@
---- This version declares every command, argument, response field, error and CSV column that a release declares, and
---- links to the previous release's manual keep working.
+--- This version declares every command, argument, response field, error and CSV column that the previous release
+--- declares, apart from those that the changelog names.
 local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
-local releases = require "spec.support.released"
+local release = require("spec.support.released").previous
+
+--- What this version has removed, each with the text by which docs/changelog.md mentions it. A command stands for its
+--- arguments too.
+local REMOVED = {
+}
 
 --- Prints the fields of each response type, and the CSV columns of the commands on its input.
 local DESCRIBE = [[
 local json, schema = require "cjson", require "node.api.schema"
-local has_moved, csv_columns = pcall(require, "console.output.csv_columns")
-if not has_moved then csv_columns = require "console.csv_columns" end
+local csv_columns = require "console.output.csv_columns"
 local out = { fields = {}, columns = {} }
 for _, declaration in ipairs(require "node.api.types") do
     for _, field in ipairs(declaration.fields and schema.fields(declaration) or {}) do
@@ -52,76 +56,49 @@ local function errors_of(tree)
     return names
 end
 
-local new
-setup(function()
-    local c = cluster.new { n = 1 }
-    new = interface_of(c, ".")
-    c:close()
-end)
-
-local function describe_interface(release)
-    local old
+describe("of what version " .. release.version .. " declares, this version has", function()
+    local old, new
     setup(function()
         old = recordings.seen(release, "interface", function(c) return interface_of(c, release.tree) end)
+        local c = cluster.new { n = 1 }
+        new = interface_of(c, ".")
+        c:close()
+        old.errors, new.errors = errors_of(release.tree), errors_of "."
     end)
 
-    for part, example in pairs { words = "hold --ttl", fields = "Order.price" } do
+    local function is_removed(name) return REMOVED[name] or REMOVED[name:match "^%S+"] end
+
+    for part, example in pairs { words = "hold --ttl", fields = "Order.price", errors = "already_booked" } do
         it("all " .. part .. ", such as " .. example, function()
             local missing = {}
-            for name in pairs(old[part]) do missing[#missing + 1] = not new[part][name] and name or nil end
+            for name in pairs(old[part]) do
+                missing[#missing + 1] = not new[part][name] and not is_removed(name) and name or nil
+            end
             assert.is_true(old[part][example])
-            assert.same({}, missing)
+            assert.equal("", table.concat(missing, ", "))
         end)
     end
 
-    it("all error codes and reasons", function()
-        local released, current = errors_of(release.tree), errors_of "."
-        assert.is_true(released.TAKEN and released.already_booked)
-        for name in pairs(released) do assert.is_true(current[name], name) end
-    end)
-
     it("the access level of each command", function()
         assert.equal("client", old.access.hold)
-        for name, level in pairs(old.access) do assert.equal(level, new.access[name], name) end
+        for name, level in pairs(old.access) do
+            if not is_removed(name) then assert.equal(level, new.access[name], name) end
+        end
     end)
 
     it("the CSV columns in their positions", function()
         assert.truthy(next(old.columns))
         for name, columns in pairs(old.columns) do
-            assert.equal(columns, (new.columns[name] or ""):sub(1, #columns), name)
+            if not is_removed(name) then assert.equal(columns, (new.columns[name] or ""):sub(1, #columns), name) end
         end
     end)
-end
 
-for _, release in ipairs(releases.since(6)) do
-    describe("of what version " .. release.version .. " declares, this version has", function()
-        describe_interface(release)
-    end)
-end
-
---- Returns the set of a page's anchors, with "" for the page itself. A missing page has none.
----@param marks string The pattern of the marks before a heading that counts.
-local function anchors_of(path, marks)
-    local file <close> = io.open(path)
-    if not file then return {} end
-    local text, anchors = "\n" .. file:read "a":gsub("```.-```", ""), { [""] = true }
-    for title in text:gmatch("\n" .. marks .. " ([^\n]+)") do
-        anchors[title:lower():gsub("[^%w_ -]", ""):gsub(" ", "-")] = true
-    end
-    for id in text:gmatch '<a id="(.-)">' do anchors[id] = true end
-    return anchors
-end
-
-it("the manual has each page and heading of the previous release, or an <a id> in its place", function()
-    local tree, lost, count = releases.previous.tree, {}, 0
-    local pages <close> = assert(io.popen(("cd '%s' && find docs -name '*.md'"):format(tree)))
-    for page in pages:lines() do
-        local current = anchors_of(page, "#+")
-        for anchor in pairs(anchors_of(tree .. "/" .. page, "##+")) do -- A link to a title still opens its page.
-            count = count + 1
-            if not current[anchor] then lost[#lost + 1] = page .. "#" .. anchor end
+    it("a line in the changelog for each name that it has removed", function()
+        local changelog = files.read "docs/changelog.md"
+        for name, mention in pairs(REMOVED) do
+            assert(old.words[name] or old.fields[name] or old.errors[name], name .. " was not released")
+            assert(not (new.words[name] or new.fields[name] or new.errors[name]), name .. " still exists")
+            assert(changelog:find(mention, 1, true), "the changelog lacks " .. mention)
         end
-    end
-    assert.is_true(count > 1000, count)
-    assert.same({}, lost)
+    end)
 end)

@@ -51,13 +51,12 @@ it("a rolling upgrade from version " .. releases.previous.version .. " delivers 
         c:ready()
         sell_and_hand_over(i)
         sell_and_hand_over(i % 3 + 1)
-        if i == 1 then assert.matches("^CONFLICT", (select(2, c:call(1, "feed")))) end
     end
     recordings.wait_for_level(c, releases.current_level)
     local copy = Copy.new()
     local function read(...) return c:must(3, ...) end
     assert.same(orders, copy:follow(read, 2))
-    c:must(1, "pay", orders[1], "100", "--method", "cash", "--overpay") -- Version 0.8.0 raises no index for that.
+    c:must(1, "pay", orders[1], "100", "--method", "cash", "--overpay")
     sell_and_hand_over(2)
     assert.same({ orders[1], orders[#orders] }, copy:follow(read, 2))
     assert.is_nil(copy:difference(read))

@@ -1,9 +1,7 @@
 -- Labels: live
---- Tests the shop while a cluster is being upgraded, under a policy with the commands of version 0.2.0.
+--- Tests the shop while a cluster is being upgraded.
 local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
-local files = require "spec.support.files"
-local json = require "cjson"
 local process = require "spec.support.process"
 local releases = require "spec.support.released"
 
@@ -19,10 +17,7 @@ local function describe_mixed_shop(release)
         c = cluster.new { n = 2, program = release.program,
             profile = ('web = { listen = "localhost:%d" }'):format(port) }
         c:must(OLD, "add-event", "1", '[{"row":"A","seats":20}]')
-        local book = files.read(releases[2].tree .. "/lua/commands/book.lua")
-        c:must(OLD, "deploy-policy", json.encode { ["book.lua"] = book,
-            ["policy.lua"] = 'return policy { commands = { (require "book") }, '
-                .. "price = function(tx) return 100 + #tx.user.roles end }" })
+        c:must(OLD, "deploy-policy", "return policy { price = function(tx) return 100 + #tx.user.roles end }")
         assert.equal(0, c:stop(NEW))
         c.nodes[NEW].program = nil
         c:start(NEW)
@@ -75,23 +70,3 @@ local function describe_mixed_shop(release)
 end
 
 describe("the shop in a cluster with the previous release", function() describe_mixed_shop(releases.previous) end)
-
-describe("the shop of a node with the lua folder of version 0.2.0", function()
-    it("sells and protects orders", function()
-        local folder, port = cluster.directory(), cluster.free_port()
-        releases.copy_lua(releases[2], folder, ".", "^commands/")
-        local c = cluster.new { n = 1, profile = ('lua = %q, web = { listen = "localhost:%d" }'):format(folder, port) }
-        finally(function()
-            c:close()
-            os.execute("rm -r " .. folder)
-        end)
-        local web, jar = curl.new(port), c.dir .. "/jar"
-        c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
-        assert.equal("1", select(2, web:get(1, "/shop/events"))[1].event)
-        local _, held = web:post(1, "/shop/hold", { event = "1", seats = { "A1" } }, "-c", jar)
-        local confirm = { order = held.order, contact = CONTACT }
-        assert.equal(403, (web:post(1, "/shop/confirm", confirm)))
-        assert.equal("booked", select(2, web:post(1, "/shop/confirm", confirm, "-b", jar)).status)
-        assert.is_nil(select(2, web:get(1, "/shop/orders/" .. held.order)).metadata)
-    end)
-end)

@@ -1,9 +1,10 @@
---- A cluster of a version before 0.5.0 is upgraded by stopping all of its nodes.
+--- A cluster of a version before 0.9.0 is upgraded by stopping all of its nodes.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
 local releases = require "spec.support.released"
 
+local OLDEST_PEER = releases[9]
 local ADVICE = "stop all nodes, upgrade them and start them again"
 
 local function sell(c, i, seat)
@@ -44,7 +45,7 @@ local function check_upgrade(c)
     c:start(1)
     c:start(3)
     sell(c, 3, "A4")
-    assert.equal(5, c:must(c:leader(), "status").feature_level)
+    assert.equal(OLDEST_PEER.feature_level, c:must(c:leader(), "status").feature_level)
     local order = c:must(3, "book", "1", "bob", "A5").order
     assert.is_string(c:must(3, "tickets", order).tickets[1].code)
     c:start(2)
@@ -59,7 +60,7 @@ local function check_upgrade(c)
     end)
 end
 
-for _, release in ipairs { table.unpack(releases, 1, 4) } do
+for _, release in ipairs { table.unpack(releases, 1, OLDEST_PEER.feature_level - 1) } do
     describe("a cluster of version " .. release.version, function()
         if release.is_live then
             it("is refused by an upgraded node, which says what to do", function()
@@ -74,6 +75,7 @@ for _, release in ipairs { table.unpack(releases, 1, 4) } do
                 check_upgrade(c)
             end)
         end
+        if release.feature_level > 4 then return end -- The later ones have no recording of three nodes.
 
         it("sells as soon as a majority is upgraded, and reaches the current level with the last node", function()
             local c = recordings.upgraded(release, "three-nodes", { n = 3, start = false }, function(old)

@@ -100,11 +100,11 @@ local function describe_names(release, is_recorded, find_names)
     end
 end
 
--- A recording cannot depend on this version, so the previous release divides the names into two groups.
-describe("a command name that version 0.1.0 lacks and the previous release has", function()
+-- A recording cannot depend on this version, so these names are those of 0.8.0, which must be live whenever 0.1.0 is.
+describe("a command name that version 0.1.0 lacks and 0.8.0 has", function()
     describe_names(releases[1], true, function(old)
         -- The first two are subcommands of the binary, which COMMAND does not list.
-        local names = add_later_names({ "plan", "tls" }, old, releases.previous.program)
+        local names = add_later_names({ "plan", "tls" }, old, releases[8].program)
         assert.is_true(#names > 100)
         return names
     end)
@@ -112,11 +112,10 @@ end)
 
 describe("a command name that the previous release lacks", function()
     it("can be the name or alias of a policy's or a script's command", function()
-        local listed = require("engine.releases.names_0_" .. releases.previous.feature_level).commands
+        local is_released = recordings.recorded(releases.previous, "interface").words
         local c = cluster.new { n = 1 }
         finally(function() c:close() end)
-        local is_released, names = {}, { "webhooks" } -- With this name, the list is never empty.
-        for name in listed:gmatch "%S+" do is_released[name] = true end
+        local names = { "webhooks" } -- With this name, the list is never empty.
         for _, command in ipairs(c:must(1, "commands")) do
             for _, name in ipairs { command.name, table.unpack(command.aliases) } do
                 if not is_released[name] then names[#names + 1] = name end

@@ -1,5 +1,6 @@
 -- Labels: first
---- Policies, scripts, clients, profiles and data of each released version work with this one.
+--- This version responds as each release did, and shows its data alike. The previous release's scripts and
+--- sample profile work with it.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
@@ -36,15 +37,6 @@ local function assert_kept(old, new, path)
     else
         assert.equal(old, new, path)
     end
-end
-
-local function example_policies(release)
-    local folders = {}
-    for _, spec in ipairs(releases.find_lua(release, "^policy/([^/]+)/%1_spec%.lua$")) do
-        folders[#folders + 1] = spec.path:match "(.*)/"
-    end
-    assert(#folders >= 9)
-    return folders
 end
 
 local function run_all(c, lines)
@@ -93,35 +85,25 @@ for _, release in ipairs(releases) do
             for i, line in ipairs(READS) do assert_kept(seen.reads[i], run(upgraded, line), line) end
         end)
 
+        if release ~= releases.previous then return end
+
         it("shows the released sample profile in the same way", function()
             assert_kept(seen.profile, show_profile(cluster.usher, release), "config show")
         end)
-        if not release.runs_source then return end
 
-        for _, folder in ipairs(example_policies(release)) do
-            if releases.has_changed(release, folder) then
-                it("passes the released specs of the example policy " .. folder:match "[^/]+$", function()
-                    local status, out, err = process.run({ cluster.usher, "policy", "test",
-                        release.tree .. "/" .. folder }, { seconds = 300 })
-                    assert.equal(0, status, out .. err)
-                    assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
-                end)
-            end
-        end
-
-        local function run_scripts(client)
+        local function run_script(client)
             local own = cluster.new { n = 1 }
             finally(function() own:close() end)
             local scripts = release.tree .. "/lua/scripts/"
-            local status, out, err = process.run { client, "--at", own:addresses(), "run",
+            local status, out, err = process.run { client, "--at", own:addresses(), "run", "--yes",
                 scripts .. "import-cinema.lua", "@" .. scripts .. "cinema.json" }
             assert.equal(0, status, out .. err)
             assert.equal("booked", own:must(1, "seats", "1").taken.A1)
         end
 
-        it("runs the released scripts for its own client", function() run_scripts(cluster.usher) end)
+        it("runs a released script for its own client", function() run_script(cluster.usher) end)
         if release.is_live then
-            it("runs the released scripts for the released client", function() run_scripts(release.program) end)
+            it("runs a released script for the released client", function() run_script(release.program) end)
         end
     end)
 end

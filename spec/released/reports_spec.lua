@@ -32,6 +32,6 @@ describe("reports after an upgrade from version 0.3.0", function()
         assert.same({ 1, 0, -1640, -8200 }, { #recent, recent[1].sold_tax, recent[1].cancelled_tax, recent[1].gross })
         local both = c:must(1, "sales", "--from", "2025-05-01", "--by", "currency")[1]
         assert.same({ 0, -8200, 8200 }, { both.total, both.gross, both.not_recorded })
-        assert.equal(1, c:must(1, "liabilities", "--on", "yesterday")[1].uncertain_cards)
+        assert.equal(1, c:must(1, "liabilities", "--day", "yesterday")[1].uncertain_cards)
     end)
 end)

@@ -1,45 +1,18 @@
 --- The code that version 0.9.0 has stored either sells as it did, or the upgrade check names the lines to change.
-local json = require "cjson"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
 local releases = require "spec.support.released"
+local stored = require "spec.released.stored_code"
 
 local release = releases[9]
 
 local GROUP_PRICE = [[return policy { usher = "0.8",
     price = function(_, ask) return ask.size >= 3 and 3500 or 4000 end,
 }]]
-local HARMLESS = [[return policy {
-    price = function(_, _, place) return place.event.id == "1" and 3000 or 2000 end,
-    charges = { { text = "Fee", price = 150, refundable = false }, { text = "VAT", percent = 25, included = true } },
-}]]
-local READS_SIZE = [[return policy {
-    price = function(_, ask)
-        return ask.size >= 4 and 3000 or 3500
-    end,
-}]]
-local CALLS_TAKE = [[return policy { usher = "0.8",
-    price = function() return 3000 end,
-    commands = { command { name = "walk-in", summary = "Book a seat at the door",
-        args = { { "event", "event" }, { "seats", "seat", many = true } },
-        run = function(tx, req)
-            return tx:take { customer = "door", seats = req.seats }
-        end } },
-}]]
-local CALLS_FINISH = [[return plugin { name = "no-show",
-    needs = { tx = { "finish" } },
-    commands = { command { name = "no-show", summary = "Cancel the order of a guest who did not come",
-        args = { { "order", "order" } },
-        run = function(tx, req)
-            return tx:finish(req.order, "cancelled")
-        end } },
-}]]
 local REQUIRES_INTERNAL = [[local calendar = require "engine.calendar"
 return policy { usher = "0.8", price = function() return calendar and 4000 end }]]
 
 local SETTINGS = { transfer = { "holder=The Playhouse", "iban=DE02120300000000202051" }, blocklist = { "message=no" } }
-
-local function deploy(c, source, ...) return c:must(1, "deploy-policy", json.encode { ["policy.lua"] = source }, ...) end
 
 local function add_events(c)
     for _, id in ipairs { "1", "2" } do
@@ -60,9 +33,9 @@ local SCENES = {}
 
 SCENES["harmless-policy"] = function(c)
     add_events(c)
-    deploy(c, GROUP_PRICE)
+    stored.deploy(c, GROUP_PRICE)
     local ids = { ann = sell(c, "ann", "A1", "A2", "A3"), bob = c:must(1, "hold", "1", "bob", "A4").order }
-    deploy(c, HARMLESS)
+    stored.deploy(c, stored.HARMLESS)
     for _, name in ipairs(releases.names_in(release, "lua/plugins")) do
         local words = { "install-plugin", name, "--yes" }
         for _, setting in ipairs(SETTINGS[name] or {}) do words[#words + 1] = "--set=" .. setting end
@@ -74,14 +47,14 @@ end
 
 SCENES["price-by-size"] = function(c)
     add_events(c)
-    deploy(c, READS_SIZE)
+    stored.deploy(c, stored.READS_SIZE)
     return outcome(c, { ann = sell(c, "ann", "A1", "A2", "2:A1", "2:A2") })
 end
 
 SCENES["deleted-forms"] = function(c)
     add_events(c)
-    deploy(c, CALLS_TAKE)
-    c:must(1, "install-plugin", json.encode { ["plugin.lua"] = CALLS_FINISH }, "--yes")
+    stored.deploy(c, stored.CALLS_TAKE)
+    stored.install(c, stored.CALLS_FINISH)
     local ids = { ann = sell(c, "ann", "A1", "A2"), door = c:must(1, "walk-in", "1", "A3").order,
         bob = sell(c, "bob", "A4") }
     c:must(1, "no-show", ids.bob)
@@ -90,9 +63,9 @@ end
 
 SCENES["earlier-policy"] = function(c)
     add_events(c)
-    deploy(c, REQUIRES_INTERNAL)
+    stored.deploy(c, REQUIRES_INTERNAL)
     local ids = { ann = sell(c, "ann", "A1", "A2"), bob = sell(c, "bob", "A3", "A4") }
-    deploy(c, 'return policy { usher = "0.9", price = function() return 3000 end }')
+    stored.deploy(c, 'return policy { usher = "0.9", price = function() return 3000 end }')
     ids.cid = sell(c, "cid", "A5", "A6")
     return outcome(c, ids)
 end

@@ -39,7 +39,7 @@ end
 
 local guards = {}
 
---- Returns the ports of a recording's nodes, once no other process has them. This process keeps them until it exits.
+--- Returns the ports of a recording's nodes, once no other process has them, and a function that gives them up.
 local function ports_of(path)
     local block = 0
     for _, byte in utf8.codes(path) do block = (block * 31 + byte) % BLOCKS end
@@ -50,14 +50,24 @@ local function ports_of(path)
         if guard:bind("127.0.0.1", first) and guard:listen(1, function() end) then return guard end
         guard:close()
     end)
-    return { first + 1, first + 2, first + 3 }
+    return { first + 1, first + 2, first + 3 }, function()
+        if guards[first] then guards[first]:close() end
+        guards[first] = nil
+        uv.run "nowait" -- A handle that is still closing when Lua exits crashes it.
+    end
 end
 
 --- Creates a cluster that is not started, and whose clocks show `time`. With a `path`, it has that recording's ports.
 --- `c.now()` is the nodes' time in seconds, and `c.pass(seconds)` moves it ahead.
 local function new_cluster(options, path, time)
-    local c = cluster.new { n = options.n or 1, profile = options.profile, ports = path and ports_of(path),
-        start = false }
+    local ports, give_up_ports
+    if path then ports, give_up_ports = ports_of(path) end
+    local c = cluster.new { n = options.n or 1, profile = options.profile, ports = ports, start = false }
+    local close = c.close
+    function c.close()
+        close(c)
+        if give_up_ports then give_up_ports() end
+    end
     local ahead, passed, clock = time - os.time(), 0, uv.fs_realpath(c.dir) .. "/clock"
     function c.now() return uv.gettimeofday() + ahead + passed end
     function c.env() return shim.env(clock) end
@@ -120,6 +130,12 @@ local function constant_part(value)
     return out
 end
 
+local function unpack_recording(path, options, recorded)
+    local c = new_cluster(options, path, math.tointeger(recorded.ended_at) + 2)
+    run("tar", "-C", c.dir, "--no-same-owner", "-xf", path)
+    return c
+end
+
 --- Returns a stopped cluster with the files that the scene leaves, and the scene's result.
 local function outcome_of(release, name, options, scene, has_data)
     assert(name or release.is_live, "a scene without a recording needs a live release")
@@ -127,11 +143,7 @@ local function outcome_of(release, name, options, scene, has_data)
     local is_recording = path and release.is_live and releases.is_recording
     local recorded = path and not is_recording and read(release, path)
     if not release.is_live and not has_data then return nil, recorded.seen end
-    if not release.is_live then
-        local c = new_cluster(options, path, math.tointeger(recorded.ended_at) + 2)
-        run("tar", "-C", c.dir, "--no-same-owner", "-xf", path)
-        return c, recorded.seen
-    end
+    if not release.is_live then return unpack_recording(path, options, recorded), recorded.seen end
     local c = new_cluster(options, is_recording and path or nil, BEGINS_AT)
     local outcome = play(c, release, scene)
     if is_recording then write(path, c, outcome, has_data) end
@@ -173,6 +185,36 @@ function M.upgraded(release, name, options, scene)
         end
         return c, seen
     end)
+end
+
+--- Returns the release's recordings that have data, each with the number of its nodes.
+---@param release Release
+---@return { name: string, n: integer }[]
+function M.with_data(release)
+    local list = {}
+    for _, file in ipairs(releases.names_in({ tree = "spec/data/released" }, release.version)) do
+        local name = file:match "^(.*)%.tar%.xz$"
+        local _, n = run("tar", "-tf", path_of(release, name)):gsub("%./default/[^/\n]+/identity\n", "")
+        list[#list + 1] = n > 0 and { name = name, n = n } or nil
+    end
+    return list
+end
+
+--- Returns the result of a scene that another spec has recorded.
+---@param release Release
+---@param name string
+function M.recorded(release, name) return read(release, path_of(release, name)).seen end
+
+--- Returns a stopped cluster with a recording's data, even if the release is live. Also returns the seat counts of
+--- each event, as the release has shown them.
+---@param release Release
+---@param name string
+---@param options SceneOptions
+---@return table cluster, table<string, integer>[] counts
+function M.open(release, name, options)
+    local path = path_of(release, name)
+    local recorded = read(release, path)
+    return unpack_recording(path, options, recorded), recorded.counts
 end
 
 --- Asserts that `new` has every field of `old`, and that lists have the same length. Log indices may differ.

@@ -4,18 +4,15 @@
 ---
 ---     USHER_RELEASES   `all`, or versions such as `0.1.0,0.7.0`. These releases are *live*: their programs run, and a
 ---                      recording that is no longer true fails its spec.
----     USHER_RECORD=1   The specs write the recordings of the live releases, and the lists in lua/engine/releases.
-local process = require "spec.support.process"
+---     USHER_RECORD=1   The specs write the recordings of the live releases.
 local uv = require "luv"
 
 ---@class Release
 ---@field version string
 ---@field commit string
 ---@field feature_level integer
----@field tree string The folder with its source.
+---@field tree string The folder with its source, which only the previous release and the live ones have.
 ---@field is_live boolean Whether USHER_RELEASES names it.
----@field runs_source boolean Whether its plugins, policies, scripts and other Lua files run on this version. In CI,
----    only those of the previous release do, so that a new release adds no more than its recordings.
 ---@field program string Only for a live release, and for the previous one in rolling_upgrade and the `live` specs.
 
 local releases = {
@@ -45,7 +42,6 @@ assert(next(is_named) or not releases.is_recording, "USHER_RECORD needs the vers
 for _, release in ipairs(releases) do
     release.tree = "build/released/" .. release.commit
     release.is_live = is_named.all or is_named[release.version] or false
-    release.runs_source = release.is_live or release == releases.previous
     setmetatable(release, { __index = function(_, key)
         if key ~= "program" then return nil end
         assert(release.is_live or release == releases.previous,
@@ -70,57 +66,6 @@ function releases.names_in(release, folder)
     for name in function() return uv.fs_scandir_next(scan) end do names[#names + 1] = name end
     table.sort(names)
     return names
-end
-
---- Returns the sorted lines that a shell command prints in the release's source folder.
----@param release Release
----@param command string
----@return string[]
-function releases.lines_of(release, command)
-    local pipe <close>, list = assert(io.popen(("cd %s && %s | LC_ALL=C sort -u"):format(release.tree, command))), {}
-    for line in pipe:lines() do list[#list + 1] = line end
-    return list
-end
-
---- Returns the files and folders below a release's Lua roots whose names match a pattern. A name is the path below the
---- root, with its extension. From version 0.6.0, there are several roots (lua/README.md).
----@param release Release
----@param pattern string
----@return { name: string, path: string }[] found Each path starts in the release's source folder.
-function releases.find_lua(release, pattern)
-    local paths, is_root, found = releases.lines_of(release, "find lua/*"), {}, {}
-    for _, path in ipairs(paths) do is_root[path:match "^(lua/%w+)/moved_files%.lua$" or false] = true end
-    for _, path in ipairs(paths) do
-        local top = path:match "^lua/[^/]+"
-        local name = path:sub(#(is_root[top] and top or "lua") + 2)
-        if not is_root[path] and name:find(pattern) then found[#found + 1] = { name = name, path = path } end
-    end
-    return found
-end
-
---- Copies Lua files of a release into a folder. Some get a comment, because only a changed copy overrides.
----@param release Release
----@param folder string
----@param copied string A file below a root, or "." for all.
----@param edited? string A regular expression for the paths of the files that get the comment.
-function releases.copy_lua(release, folder, copied, edited)
-    for _, file in ipairs(releases.find_lua(release, copied == "." and "^[^/]+$" or "^" .. copied .. "$")) do
-        assert(os.execute(("d=$(realpath %s) && cd %s/%s && cp -r --no-preserve=mode --parents %s $d")
-            :format(folder, release.tree, file.path:sub(1, -#file.name - 1), file.name)))
-    end
-    if not edited then return end
-    assert(os.execute(("cd %s && sed -i '$a -- Edited.' $(find * -name '*.lua' | grep -E '%s')")
-        :format(folder, edited)))
-end
-
---- Returns whether a folder differs in the next release, or in this version. If not, its specs run as that version's.
----@param release Release
----@param folder string
----@return boolean
-function releases.has_changed(release, folder)
-    local later = releases[release.feature_level + 1]
-    return process.run { "diff", "-rq", "--ignore-matching-lines=^-- Long form: ", release.tree .. "/" .. folder,
-        (later and later.tree or ".") .. "/" .. folder } ~= 0
 end
 
 return releases
