@@ -51,7 +51,8 @@ end
 --- Implements `enqueue`, which adds a job unless it duplicates an existing one.
 local function enqueue(tx, req)
     local queue = queue_for(tx, req.name)
-    local options = { at = req.not_before, delay = req.delay, key = req.key, attempts = req.attempts }
+    local options = { at = req.not_before, delay = req.delay and req.delay .. "ms", key = req.key,
+        attempts = req.attempts }
     local data = req.data and json.decode(req.data)
     if not req.data then data = schedules.data_for_now(tx, queue) end
     local id, new = tx:job_add(queue, data, options)
@@ -230,7 +231,7 @@ end
 local function repeat_job(tx, job, delay)
     local ok, problem = tx:attempt(function()
         tx:job_change(job.queue, "drop", job.id)
-        tx:job_add(job.queue, job.data, { delay = delay, key = job.key, attempts = job.attempts })
+        tx:job_add(job.queue, job.data, { delay = delay .. "ms", key = job.key, attempts = job.attempts })
     end)
     if not ok and job.state ~= "dead" then
         tx:job_fail(job.queue, job.id, type(problem) == "table" and problem.message or problem)
