@@ -23,7 +23,7 @@ local feature_files = require "base.feature_files"
 ---@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person what the command needs, and returns the
 --- options that say so. It does not run with --yes, or with another format than tables.
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
---- stands for none. A read-only session allows it, and so does the dry run of a script that declares 0.8.
+--- stands for none. A read-only session allows it, and so does the dry run of a script.
 ---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.
 ---@field adds_dry_run? boolean Without `writes_with`, this node command writes only incidentally, and gives the same
 --- response with --dry-run. A read-only session therefore adds that option.

@@ -27,7 +27,7 @@ local function name_of(cell) return (grid.trim(cell):lower():gsub("[ -]", "_")) 
 ---@return boolean
 function M.is_workbook(text) return text:find "^data:[^,\n]*;base64," ~= nil end
 
---- Released scripts calculate with the number that a percentage stores, so they get that.
+--- A percentage is returned as the number that it stores, so that a script can calculate with it.
 ---@param url string
 ---@param name? string
 ---@return WorkbookSheet[]

@@ -1,5 +1,4 @@
 --- Connects the features to the engine, which requires none of them.
-local behaviours = require "base.behaviours"
 local feature_files = require "base.feature_files"
 local kept_rules = require "engine.kept_rules"
 local policy = require "engine.policy"
@@ -19,8 +18,6 @@ local M = {}
 ---@field complete_ruleset? fun(set: Settings) Runs after `complete`, for the policy and for each of its rulesets.
 ---@field skips? function Replaces the field of this name in engine/rule_runner.lua.
 ---@field record? function Replaces the field of this name in engine/kept_rules.lua.
----@field former_members? table<table, table<string, any>> For a module, the members that it has lost to this feature.
---- Policies have copies of released commands, which look for them where they were then.
 
 --- The functions of a validated policy that C calls (hooks_push_built_in() in src/policy/rules/rules.h).
 ---@class BuiltInHooks
@@ -45,9 +42,6 @@ local M = {}
 
 --- Adds the features' rules and hooks to a validated policy. Returns an error message if `spec` is invalid.
 local function complete(validated, spec)
-    if not behaviours.has(spec.usher, "bounded_numbers") then
-        require("engine.guest_bounds").exempt(validated.commands)
-    end
     for _, feature in ipairs(policy.features) do
         local problem = feature.complete and feature.complete(validated, spec)
         if problem then return problem end
@@ -60,16 +54,12 @@ end
 
 --- The policy VM calls this once, before it loads commands or a policy (src/policy/engine/loading/builtins.c).
 function M.run()
-    policy.features = policy.features or {} -- A copy of engine/policy.lua from before version 0.5.0 has none.
     policy.features.complete = complete
     local declared = feature_files.in_order(feature_files.load "policy") ---@type PolicyFeature[]
     table.move(declared, 1, #declared, 1, policy.features)
     require("engine.charges").order_total = rule_runner.order_total
     for _, feature in ipairs(declared) do
         rule_runner.skips, kept_rules.record = feature.skips or rule_runner.skips, feature.record or kept_rules.record
-        for module, members in pairs(feature.former_members or {}) do
-            for name, member in pairs(members) do module[name] = member end
-        end
     end
 end
 

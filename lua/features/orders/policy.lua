@@ -1,5 +1,4 @@
 --- Lets a hold's deadline follow a move to another date, whichever command or plugin makes it.
-local helpers = require "engine.order_helpers"
 local policy = require "engine.policy"
 
 local HOOKS = { reseat = require("features.orders.deadlines").follow_move }
@@ -8,5 +7,4 @@ local HOOKS = { reseat = require("features.orders.deadlines").follow_move }
 return {
     order = 30,
     complete_ruleset = function(set) policy.prepend(set, nil, HOOKS) end,
-    former_members = { [helpers] = { ticket_answers = require "engine.ticket_answers" } },
 }

@@ -13,7 +13,7 @@ local policy = require "engine.policy"
 local routes = require "features.plugins.routes"
 local settings = require "features.plugins.settings"
 local shapes = require "base.shapes"
-local version_error = require("base.behaviours").problem
+local version_error = require("base.release").problem
 local wrappers = require "engine.wrappers"
 
 local M = {}
@@ -338,26 +338,11 @@ local SECTIONS = {
 local KEYS = { name = true, version = true, summary = true, price = true, usher = true, data_version = true }
 for key in pairs(SECTIONS) do KEYS[key] = true end
 
-local SINCE_0_4 = { "depends", "before", "after", "exports", "publishes", "listens", "records", "migrations",
-    "checks", "metrics", "data_version", "grants" }
-
---- Returns the version of Usher that the plugin declares, if this one can run it.
-local function read_usher(spec)
-    local version = spec.usher
-    local problem = version ~= nil and version_error(version, "plugin")
-    if problem then fail("usher = %s", problem) end
-    for _, key in ipairs(SINCE_0_4) do
-        if spec[key] ~= nil and not version then fail('%s needs the line usher = "0.4"', key) end
-    end
-    return version
-end
-
 --- Adds the plugins whose functions the plugin calls to its `depends`.
 local function complete_depends(definition)
     local listed = { [definition.name] = true }
     for _, name in ipairs(definition.depends) do listed[name] = true end
     for _, call in ipairs(definition.needs.calls or {}) do
-        if not definition.usher then fail 'needs.calls needs the line usher = "0.4"' end
         local name = call:match "^[^.]*"
         if not listed[name] then table.insert(definition.depends, name) end
         listed[name] = true
@@ -370,14 +355,16 @@ end
 ---@param spec table
 ---@return table definition
 function M.define(spec)
-    local usher_version = read_usher(spec) -- First, because a plugin for a later version may have unknown keys.
+    -- This comes first, because a plugin for a later version may have unknown keys.
+    local problem = spec.usher ~= nil and version_error(spec.usher, "plugin")
+    if problem then fail("usher = %s", problem) end
     read_table("", spec, KEYS)
     if not M.is_name(spec.name) then
         fail("name must start with a lowercase letter, have at most %d lowercase letters, digits, '-' and '_', "
             .. "and be neither 'policy' nor 'usher'", NAME_BYTES_MAX)
     end
     local out = { name = spec.name, version = one_line("version", spec.version or "0"),
-        summary = one_line("summary", spec.summary or ""), usher = usher_version, data_version = spec.data_version,
+        summary = one_line("summary", spec.summary or ""), usher = spec.usher, data_version = spec.data_version,
         price = spec.price ~= nil and check_type("price", spec.price, "function") or nil }
     for key, read in pairs(SECTIONS) do
         out[key] = read(spec[key] == nil and {} or check_type(key, spec[key], "table"))
@@ -385,9 +372,6 @@ function M.define(spec)
     out.job_places, out.schedules = select(2, read_jobs(spec.jobs or {}))
     if next(out.on) and not out.needs.cluster then
         fail "on: the cluster's hooks need a permission; add cluster = true to needs"
-    end
-    for _, method in ipairs(usher_version and {} or out.needs.tx) do
-        if grants.KINDS[methods.declared[method]] then fail('needs.tx: %s needs the line usher = "0.4"', method) end
     end
     out.retire = {}
     for name, kind in pairs(spec.records or {}) do
@@ -421,7 +405,6 @@ end
 --- Raises an error if the file fails, or if the definition is invalid or differs from the stored manifest.
 ---@param options PluginLoadOptions
 ---@return table definition
----@return table spec The argument of `plugin{...}`.
 function M.load(options)
     local prefix = options.name and options.name .. "/" or ""
     if not options.files["plugin.lua"] then fail "there is no plugin.lua in the bundle" end
@@ -454,7 +437,7 @@ function M.load(options)
     if difference then fail("%splugin.lua: %s", prefix, difference) end
     -- The checks before an installation need the plugin's own functions.
     if options.name then extensions().run("install", definition) end
-    return definition, spec
+    return definition
 end
 
 return M

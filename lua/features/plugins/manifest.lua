@@ -29,7 +29,7 @@ local M = {}
 ---@field page? { menu?: table[], shop?: table[], slots?: table<string, string> }
 ---@field shop? string[] The keys of the `shop` section.
 ---@field question_names? string[]
----@field usher? string The version of Usher that the plugin is written for.
+---@field usher? string The oldest version of Usher that may run the plugin.
 ---@field depends? string[] Includes the plugins whose functions it calls.
 ---@field before? string[]
 ---@field after? string[]
@@ -46,7 +46,6 @@ local M = {}
 ---@field data_version? integer
 ---@field key_migrations? integer[] The versions whose migration has a `keys` function.
 ---@field shipped? true Whether the files were those of a shipped plugin when they were installed.
----@field too_new? TooNew What earlier releases would refuse in its declaration. It is not stored.
 
 ---@class ManifestCommand
 ---@field name string
@@ -197,11 +196,6 @@ local function declarations(manifest, format)
     if format then add_each("shop.%s", manifest.shop) end
     return set
 end
-
---- Returns what a plugin declares, as a set of phrases such as "the hook 'bill'".
----@param definition table The result of features.plugins.loader's `define`.
----@return table<string, true>
-function M.declared(definition) return declarations(M.of(definition)) end
 
 --- Returns a message if `loaded` declares anything else than `stored`, in whatever order, and otherwise nil.
 ---@param stored PluginManifest

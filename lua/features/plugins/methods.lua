@@ -35,11 +35,11 @@ return {
     --- features/plugins/permissions.lua shows it.
     ---@type table<string, string>
     declared = kinds_of {
-        book = "book confirm extend hold take",
-        ["change-orders"] = "give move reissue reseat set_answers set_contact split swap",
+        book = "book confirm extend hold",
+        ["change-orders"] = "give move reissue set_answers set_contact split swap",
         amend = "amend terms",
         lines = "add_item add_line remove_item remove_line",
-        cancel = "cancel finish order_drop release",
+        cancel = "cancel order_drop release",
         money = "pay refund waive",
         block = "block unblock",
         events = "chart_put chart_remove event_put event_rechart event_remove event_set",

@@ -1,14 +1,12 @@
 --- Finds what is probably wrong with a plugin that loads: misspelled names, and conflicts with the policy.
-local behaviours = require "base.behaviours"
 local did_you_mean = require "base.did_you_mean"
 local lua_source = require "base.lua_source"
 local records = require "features.plugins.records"
 
 local M = {}
 
----@param manifest table
 ---@return boolean
-function M.are_errors(manifest) return behaviours.has(manifest.usher, "strict_plugins") end
+function M.are_errors(_) return true end
 
 local function names_of(list)
     local set = {}
@@ -21,23 +19,23 @@ local function unknown(kind, name, known)
     return ("there is no %s '%s'%s"):format(kind, name, near and ("; did you mean '%s'?"):format(near) or "")
 end
 
---- Returns a function that raises an error at its caller's caller if a plugin for Usher 0.4 has no job of a name.
----@param manifest PluginManifest
+--- Returns a function that raises an error at its caller's caller if a plugin has no job of a name.
+---@param definition table Not the stored manifest, which lacks the jobs that a built-in library has added since.
 ---@return fun(name: any)
-function M.job_check(manifest)
-    local known = names_of(manifest.jobs)
+function M.job_check(definition)
+    local known = {}
+    for name in pairs(definition.jobs) do known[name] = true end
     return function(name)
-        if M.are_errors(manifest) and not known[name] then error(unknown("job", name, known), 3) end
+        if not known[name] then error(unknown("job", name, known), 3) end
     end
 end
 
---- Returns a plugin's settings. For a plugin for Usher 0.4, reading an undeclared one raises an error.
----@param manifest PluginManifest
+--- Returns a plugin's settings. Reading an undeclared one raises an error.
+---@param definition table
 ---@param values table
 ---@return table
-function M.checked_settings(manifest, values)
-    if not M.are_errors(manifest) then return values end
-    local known, checked = names_of(manifest.settings), {}
+function M.checked_settings(definition, values)
+    local known, checked = names_of(definition.settings), {}
     for name, value in pairs(values) do checked[name] = value end
     return setmetatable(checked, { __index = function(_, name)
         if not known[name] then error(unknown("setting", name, known), 2) end

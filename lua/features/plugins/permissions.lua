@@ -114,7 +114,10 @@ local function collect(manifest, is_builtin)
         add_entry_point("routes", ("%s /x/%s%s"):format(route.method, manifest.name, route.path), route)
     end
     for _, name in ipairs(manifest.needs.commands) do add("call", (name:gsub("^usher:", ""))) end
-    for _, name in ipairs(manifest.needs.tx) do add(methods.declared[name], "tx:" .. name) end
+    for _, name in ipairs(manifest.needs.tx) do
+        local kind = methods.declared[name] -- A stored manifest may name a method that no longer exists.
+        if kind then add(kind, "tx:" .. name) end
+    end
     for _, name in ipairs(manifest.needs.calls or {}) do add("plugin-calls", name) end
     for _, name in ipairs(manifest.listens or {}) do
         add(EVENT_KINDS[name] or "listens", not EVENT_KINDS[name] and name)

@@ -5,23 +5,20 @@
 --- allows. The `tx` gets its permissions from the plugin's stored manifest, which the operator has approved.
 local any_next = require("base.codecs").any_next
 local active = require "engine.active_plugins"
-local behaviours = require "base.behaviours"
 local dependencies = require "features.plugins.dependencies"
 local disabled_plugins = require "features.plugins.disabled"
 local ended_holds = require "features.plugins.ended_holds"
 local failed_hooks = require "features.plugins.failed_hooks"
 local grants = require "engine.plugin_grants"
-local guest_bounds = require "engine.guest_bounds"
 local manifests = require "features.plugins.manifest"
 local monitoring = require "features.plugins.monitoring"
 local plugin = require "features.plugins.loader"
 local plugin_records = require "features.plugins.records"
 local plugin_tx = require "features.plugins.tx"
-local previous_release = require "engine.previous_release"
 local wrappers = require "engine.wrappers"
 local wrapping = require "features.plugins.wrapping"
 
-local M = setmetatable({}, { __index = active }) -- Copies of released commands look for its members here.
+local M = {}
 
 --- The C functions that src/policy/engine/loading/plugin_load.c provides to this module. The VM sets this field.
 ---@type table
@@ -31,6 +28,10 @@ M.native = nil
 --- by the hash of the plugin's files. It only serves to describe the plugin and its settings.
 ---@type table<string, PluginManifest>
 M.completed_manifests = {}
+
+--- The error of each enabled plugin that has failed to load, by its name.
+---@type table<string, string>
+M.failures = {}
 
 local copy = plugin.copy
 
@@ -60,11 +61,11 @@ local function load_definition(files, name, manifest)
     ---@type table<string, any>
     local globals = { rule = rule, deny = deny, print = print }
     for _, global in ipairs(SCRIPT_GLOBALS) do globals[global] = script_global(global) end
-    local definition, spec = plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks,
+    local definition = plugin.load { name = name, manifest = manifest, files = files, chunks = M.native.chunks,
         globals = globals, builtin = builtin }
     local refund = definition.hooks.refund -- The plugin's libraries have marked it in their own copy of the module.
     if refund then active.needs_no_order[refund] = require_builtin("engine.active_plugins").needs_no_order[refund] end
-    return definition, required, spec
+    return definition, required
 end
 
 --- Returns a deep copy of one field of a booking request, for a plugin's rule. If a table inherits from its field
@@ -134,9 +135,9 @@ local PRICE_MAX = math.maxinteger // 1000000 -- src/policy/rules/rules.c limits 
 
 --- Wraps a plugin's `price` function `f`. The wrapper passes copies of the arguments, and raises an error unless the
 --- result is a valid price.
-local function prepare_price(f, guard, is_per_event)
+local function prepare_price(f, guard)
     return guard("price", function(tx, ask, place, price)
-        if is_per_event then ask = require("engine.rule_runner").ask_for_place(ask, place) end
+        ask = require("engine.asks").for_place(ask, place)
         local result = f(tx, view_of(ask), copy_field(place), price)
         local exact = type(result) == "number" and math.tointeger(result)
         if not exact or exact < 0 or exact > PRICE_MAX then
@@ -182,10 +183,10 @@ end
 --- that it receives the plugin's restricted `tx`. `record` is the stored plugin, and `definition` is what its code
 --- defines.
 local function prepare(record, definition)
-    local tx = plugin_tx.new(record, M)
+    local tx = plugin_tx.new(record, definition, M)
     local function guard(what, f, is_hook) return M.native.guard(f, tx, what, is_hook) end
     local out = { name = record.name, hooks = {}, rules = {}, commands = {}, listens = {}, shop = {},
-        active = { record = record, exports = definition.exports, callees = {} },
+        active = { record = record, definition = definition, callees = {} },
         migrations = prepare_migrations(definition.migrations, guard) }
     out.active.hooks = out.hooks
     for event, f in next, definition.listens do out.listens[event] = guard("listener " .. event, f, true) end
@@ -197,16 +198,13 @@ local function prepare(record, definition)
         M.native.check_command(out.commands[i], "transaction")
     end
     out.wrappers = wrapping.prepare(record.name, definition.wrappers or {}, guard, M.native)
-    if not behaviours.has(definition.usher, "bounded_numbers") then guest_bounds.exempt(out.commands) end
     -- copy() makes a deep copy, and replaces each function with the result of the callback.
     out.questions = copy(definition.questions, function(f) return guard("question", f) end)
     out.active.retire = copy(definition.retire or {}, function(f) return guard("retire", f) end)
     out.monitoring = monitoring.prepare(record.name, definition, guard)
     require("engine.plugin_extensions").run("prepare", out, definition, guard)
-    out.price = definition.price
-        and prepare_price(definition.price, guard, behaviours.has(definition.usher, "ask_per_event"))
-    out.grants = grants.prepare(record.name, definition.grants, guard,
-        function(f) return prepare_price(f, guard, true) end)
+    out.price = definition.price and prepare_price(definition.price, guard)
+    out.grants = grants.prepare(record.name, definition.grants, guard, function(f) return prepare_price(f, guard) end)
     return out
 end
 
@@ -221,7 +219,7 @@ local disabled = {}
 ---@param installed table[] The records of all installed plugins, from the C function plugins_push().
 ---@return integer
 function M.begin(installed)
-    records, prepared, disabled = {}, {}, {}
+    records, prepared, disabled, M.failures = {}, {}, {}, {}
     active.set_hooks {}
     active.rules, active.seat_rules, active.commands, active.wrappers = nil, false, {}, {}
     active.questions, active.shop, active.providers, M.completed_manifests = {}, {}, {}, {}
@@ -265,9 +263,10 @@ end
 function M.replace_broken(i, message)
     local record = records[i]
     record.files = nil -- The stub does not need the source files.
+    M.failures[record.name] = message
     local function fail() error("the plugin failed to load: " .. message, 0) end
     local definition = { hooks = {}, rules = {}, commands = {}, questions = {}, exports = {}, listens = {},
-        price = record.manifest.price and fail }
+        jobs = {}, settings = {}, price = record.manifest.price and fail }
     for _, hook in ipairs(record.manifest.hooks) do definition.hooks[hook] = fail end
     for _, name in ipairs(record.manifest.exports or {}) do definition.exports[name] = fail end
     for _, event in ipairs(record.manifest.listens or {}) do definition.listens[event] = fail end
@@ -376,15 +375,12 @@ local function check_wrappers(definition)
     if conflict then error(conflict, 0) end
 end
 
---- Tells this file from the copies that features/plugins/released_runner.lua adapts.
-M.runs_wrappers = true
-
 --- Loads a plugin without activating it, and returns its manifest and its definition. Raises an error if the plugin is
 --- invalid.
 ---@param files table<string, string>
 ---@return table manifest, table definition
 function M.inspect(files)
-    local definition, required, spec = load_definition(files)
+    local definition = load_definition(files)
     for kind, list in pairs { transaction = definition.commands, node = definition.node_commands } do
         for _, command in ipairs(list) do
             -- The last argument makes the check reject reserved names.
@@ -395,8 +391,6 @@ function M.inspect(files)
     -- Check that the plugin does not try to share variables between the policy VM and the script VM.
     require("features.plugins.sharing").check(definition, files["plugin.lua"], M.native)
     local manifest = json.decode(json.encode(manifests.of(definition))) -- The round trip leaves only plain data.
-    manifest.too_new = previous_release.too_new_in_plugin { files = files, spec = spec, definition = definition,
-        declared = manifests.declared(definition), required = required, is_builtin = M.native.is_builtin }
     return manifest, definition
 end
 

@@ -23,7 +23,7 @@ M.OUTSIDE = "%s is not available in hooks, rules and transaction commands, which
 
 ---@class ActivePlugin
 ---@field record table The stored plugin.
----@field exports table<string, function> Not yet guarded, because the `tx` that they get depends on the caller.
+---@field definition table Its `exports` are not yet guarded, because the `tx` that they get depends on the caller.
 ---@field hooks table<string, function> Guarded.
 ---@field callees table<string, Tx> Its `tx` for each set of permissions with which it has been called.
 ---@field retire? table<string, RecordRetirement> The guarded functions of each kind of record.
@@ -77,8 +77,8 @@ local function add_plugin_methods(members, record, permitted, runner)
         local callee, shared = M.active[owner] or runner.load_disabled(owner), {}
         for _, method in ipairs(callee.record.manifest.needs.tx) do shared[#shared + 1] = allowed[method] and method end
         local key = table.concat(shared, " ")
-        callee.callees[key] = callee.callees[key] or M.new(callee.record, runner, shared)
-        local guarded = native.guard(callee.exports[name], callee.callees[key], "export " .. name)
+        callee.callees[key] = callee.callees[key] or M.new(callee.record, callee.definition, runner, shared)
+        local guarded = native.guard(callee.definition.exports[name], callee.callees[key], "export " .. name)
         return all_passed(guarded(native.tx, all_passed(...)))
     end
     function members.publish(_, name, data, each)
@@ -165,10 +165,11 @@ local SHARED_FIELDS = { now = true, index = true, dry_run = true, policy = true,
 --- Creates a plugin's restricted `tx`. It has the methods that all plugins get (`methods.granted`). It also has each
 --- optional method (`methods.declared`) that the plugin's manifest lists in `needs.tx`.
 ---@param record table The stored plugin.
+---@param definition table What its code defines.
 ---@param runner table The module features.plugins.runner.
 ---@param permitted? string[] Replaces `needs.tx`, for a function that another plugin calls.
 ---@return Tx
-function M.new(record, runner, permitted)
+function M.new(record, definition, runner, permitted)
     local tx, name = runner.native.tx, record.name
     local members = {}
     for method in pairs(methods.granted) do members[method] = runner.native.method(method) end
@@ -186,12 +187,10 @@ function M.new(record, runner, permitted)
     for _, method in ipairs(permitted or record.manifest.needs.tx) do
         members[method] = made[method] or methods.declared[method] and runner.native.method(method) or nil
     end
-    if mistakes.are_errors(record.manifest) then
-        local enqueue, check_job = members.enqueue, mistakes.job_check(record.manifest)
-        function members.enqueue(self, job, ...)
-            check_job(job)
-            return enqueue(self, job, ...)
-        end
+    local enqueue, check_job = members.enqueue, mistakes.job_check(definition)
+    function members.enqueue(self, job, ...)
+        check_job(job)
+        return enqueue(self, job, ...)
     end
     add_data_methods(members, name, tx, runner.native.atomic)
     add_plugin_methods(members, record, permitted or record.manifest.needs.tx, runner)
@@ -237,7 +236,7 @@ function M.new(record, runner, permitted)
     local function reject_plugin_field(_, key)
         error(key == "secrets" and M.OUTSIDE:format "a secret" or ("tx.plugin has no field '%s'"):format(key), 2)
     end
-    local info = setmetatable({ name = name, settings = mistakes.checked_settings(record.manifest, record.settings) },
+    local info = setmetatable({ name = name, settings = mistakes.checked_settings(definition, record.settings) },
         { __index = reject_plugin_field })
     members.plugin = runner.native.chunks.lock(info)
     -- Handles a key that is not in `members`. Reads a permitted field from the real `tx`, or raises an error.

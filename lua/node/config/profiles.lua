@@ -313,7 +313,7 @@ function to_json(value_type, value, quote)
 end
 
 -- The keys in the hash by which every release compares profiles. Neither this list nor what `config show` prints for
--- them may change. Since 0.4.0, nodes also compare every key that is not `per_node` (shared_settings.lua).
+-- them may change. Nodes also compare every key that is not `per_node` (shared_settings.lua).
 local HASHED_KEYS = { "policy", "lua", "scripts", "election_timeout_ms", "snapshot_bytes", "script_memory_bytes",
     "script_instructions", "script_file_bytes", "secret", "users", "outgoing", "webhooks", "plugins", "keep_contacts",
     "keep_ended" }

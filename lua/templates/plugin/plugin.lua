@@ -8,7 +8,7 @@ local function email_of(order)
 end
 
 return plugin {
-    name = "my-plugin", version = "0.1", usher = "0.8", summary = "Thanks each buyer by mail",
+    name = "my-plugin", version = "0.1", summary = "Thanks each buyer by mail",
     settings = { subject = { "string", default = "Thank you", help = "the subject of the mail" } },
     needs = { commands = { "order" }, mail = true },
 

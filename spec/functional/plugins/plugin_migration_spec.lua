@@ -11,7 +11,7 @@ local FAILOVER = { NOQUORUM = true, NOTREADY = true, UNKNOWN = true }
 
 -- Each booking reads and changes a record, in the shape that its version of the plugin expects.
 local PLUGIN = [[
-return plugin { name = "club", usher = "0.4", records = { member = { indexes = { "number" } } }, %s
+return plugin { name = "club", records = { member = { indexes = { "number" } } }, %s
     hooks = { booked = function(tx, order)
         local member = tx:records "member":find { number = tonumber(order.customer) }[1]
         member.FIELD = member.FIELD + STEP

@@ -7,7 +7,7 @@ local process = require "spec.support.process"
 local MEMBERS = 3000
 local SECONDS = 300 -- A rehearsal runs at a low priority, so it takes long on a busy machine.
 local PLUGIN = [[
-return plugin { name = "club", usher = "0.4", records = { member = { indexes = { "number" } } }, %s
+return plugin { name = "club", records = { member = { indexes = { "number" } } }, %s
     hooks = { booked = function(tx, order)
         local member = tx:records "member":find { number = tonumber(order.customer) }[1]
         member.FIELD = member.FIELD + 1

@@ -7,7 +7,7 @@ local terminal = require "spec.support.terminal"
 local ACCOUNTS = 3000
 local SECONDS = 300 -- A rehearsal runs at a low priority, so it takes long on a busy machine.
 local PLUGIN = [[
-return plugin { name = "points", usher = "0.4", records = { account = { personal = { "name" } } }, %s
+return plugin { name = "points", records = { account = { personal = { "name" } } }, %s
     commands = { command { name = "fill", args = { { "first", "int" } }, run = function(tx, req)
         for i = req.first, req.first + 249 do tx:records "account":put("m" .. i, { points = i, name = "Ann" }) end
         return {}

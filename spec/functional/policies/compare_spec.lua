@@ -13,7 +13,7 @@ return policy { price = function(_, _, place)
     return place.category == "box" and %d * settings.fare or 0
 end }
 ]]
-local PLUGIN = [[return plugin { name = "fee", usher = "0.8", settings = { fee = { "int", default = 1 } },
+local PLUGIN = [[return plugin { name = "fee", settings = { fee = { "int", default = 1 } },
     price = function(tx, _, _, price) return price + tx.plugin.settings.fee end }]]
 
 describe("the comparison of policies", function()

@@ -57,7 +57,7 @@ describe("the coverage of specs", function()
     end)
 
     it("covers both halves of a plugin", function()
-        write { ["plugin.lua"] = [[return plugin { name = "club", usher = "0.8",
+        write { ["plugin.lua"] = [[return plugin { name = "club",
             rules = { rule { name = "open", check = function() return true end } },
             hooks = { booked = function(tx)
                 tx:enqueue "greet"
@@ -78,7 +78,7 @@ describe("the coverage of specs", function()
     end)
 
     it("covers a script", function()
-        write { ["script.lua"] = 'usher "0.8"\nif #usher.events {} > 1 then\nprint "many"\nend\nprint "done"\n',
+        write { ["script.lua"] = '\nif #usher.events {} > 1 then\nprint "many"\nend\nprint "done"\n',
             ["a_spec.lua"] = HOUSE .. 'it("runs", function() house():run_script "script.lua" end)' }
         assert.equal("The specs ran 3 of 4 lines.\nNever ran: script.lua:3\n", report("script", 0))
     end)

@@ -128,7 +128,7 @@ describe("the evidence of a rehearsal", function()
 
     it("compares a plugin's records", function()
         local function plugin(points)
-            return json.encode { ["plugin.lua"] = ([[return plugin { name = "club", usher = "0.8",
+            return json.encode { ["plugin.lua"] = ([[return plugin { name = "club",
                 records = { account = {} },
                 hooks = { booked = function(tx, order) tx:records "account":put(order.customer, { n = %d }) end } }]])
                 :format(points) }

@@ -118,7 +118,7 @@ describe("policy rehearse", function()
     it("counts a request as rejected if the candidate policy lacks its command", function()
         local gift = [[return policy { commands = { command { name = "gift",
             args = { { "event", "event" }, { "seats", "seat", many = true } },
-            run = function(tx, req) return tx:take { customer = "gift", seats = req.seats } end } } }]]
+            run = function(tx, req) return tx:book { customer = "gift", seats = req.seats } end } } }]]
         c:must(1, "policy", "deploy", gift)
         process.wait_for("the command is available", 30, function() return c:json(1, "gift", "1", "A8", "A9") end)
         local report = rehearse(1, policy(3, 500), "--last", "1")

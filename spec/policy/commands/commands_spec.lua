@@ -97,7 +97,7 @@ describe("the default policy", function()
                 summary = "Book for a friend", example = "book 1 ann A1",
                 args = { { "event", "event" }, { "customer", "customer" }, { "seats", "seat", many = true } },
                 run = function(tx, req)
-                    return tx:take { customer = "friend-of-" .. req.customer, seats = req.seats }
+                    return tx:book { customer = "friend-of-" .. req.customer, seats = req.seats }
                 end } } }]] }
         h:grants("book 1 ann A1", { customer = "friend-of-ann" })
         h:grants("hold 1 ann A2", { customer = "ann" }) -- Other commands are unchanged.
@@ -270,7 +270,7 @@ describe("the default policy", function()
         local h = test.house { rows = { "A: ......" }, areas = { FLOOR = 5 }, events = { "1", "2" }, policy = [[
             return policy { name = "desk", commands = { command { name = "seat", kind = "transaction",
                 group = "orders", args = { { "order", "order" }, { "seats", "seat", many = true } },
-                run = function(tx, req) return tx:reseat(req.order, req.seats, { rules = false }) end } } }]] }
+                run = function(tx, req) return tx:move(req.order, req.seats, { rules = false }) end } } }]] }
         local closed = { code = "DENIED", message = "event 1 is closed" }
         h:play "x = book 1 ann A1 A2 FLOOR*2\ny = book 1 bob A5\nz = book 2 cid A1"
         h:grants "close-event 1"
@@ -383,7 +383,7 @@ describe("the default policy", function()
                 return policy { name = "p", rules = { rule { name = "no", %s } }, commands = { command {
                     name = "used", kind = "transaction", group = "orders", args = { { "event", "event" } },
                     run = function(tx, req)
-                        pcall(tx.take, tx, { customer = "ann", seats = { "R30x9" }, event = req.event })
+                        pcall(tx.book, tx, { customer = "ann", seats = { "R30x9" }, event = req.event })
                         return { used = tx:used() }
                     end } } }]]):format(rule) }
             assert.truthy(h:grants("used 1").used <= 2)

@@ -1,7 +1,7 @@
 -- Tests erasures in the data of plugins that do not run.
 local test = require "usher.test"
 
-local NOTES = [[return plugin { name = %q, usher = "0.4", %s
+local NOTES = [[return plugin { name = %q, %s
     exports = { drop = function(tx, customer) tx:set(customer, nil) end },
     hooks = { booked = function(tx, order) tx:set(order.customer, "asked for a ramp") end,
         forget = function(tx, customer) %s end },

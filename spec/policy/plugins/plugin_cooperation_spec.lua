@@ -2,7 +2,7 @@
 local test = require "usher.test"
 
 local function source(name, parts)
-    return ('return plugin { name = %q, usher = "0.4", %s }'):format(name, parts or "")
+    return ('return plugin { name = %q, %s }'):format(name, parts or "")
 end
 
 local function bundle(text) return require "cjson".encode { ["plugin.lua"] = text } end
@@ -22,8 +22,7 @@ describe("plugins", function()
     end
 
     it("name the version of Usher that they need", function()
-        refused('return plugin { name = "a", usher = "9.9", future = true }', "BADARG", "upgrade Usher")
-        refused('return plugin { name = "a", depends = { "b" } }', "BADARG", 'needs the line usher = "0.4"')
+        refused('return plugin { name = "a", usher = "9.9", future = true }', "BADARG", "upgrade it")
     end)
 
     it("run in the order that they declare, and otherwise by name", function()
@@ -85,14 +84,12 @@ describe("plugins", function()
         house:refuses("change-plugin say rollback", { code = "CONFLICT", message = "does not publish" })
     end)
 
-    it("may not share a name, which older plugins are only warned about", function()
-        local question = 'questions = { { "extra", "text" } }'
+    it("may not share a name", function()
+        local question = 'questions = { { "extra", "string" } }'
         house:install(source("a", question
             .. ', commands = { command { name = "x", aliases = { "y" }, run = print } }'))
         refused(source("b", question), "CONFLICT", "the question 'extra'")
         refused(source("b", command("y", "")), "CONFLICT", "the command 'y'")
-        assert.same({ "the plugin a already defines the question 'extra'" },
-            house:install('return plugin { name = "old", ' .. question .. " }").warnings)
     end)
 
     describe("that call each other", function()

@@ -226,7 +226,7 @@ describe("the fixture's script host", function()
                     value = select(2, pcall(function() store:set("k", { f = next }) end)),
                     id = select(2, pcall(function() cards:put(("x"):rep(201), {}) end)) }
             end
-            return plugin { name = "p", usher = "0.5", records = { card = {} },
+            return plugin { name = "p", records = { card = {} },
                 commands = { command { name = "probe", summary = "s", run = probe } },
                 routes = { { "GET", "/", access = "public", run = function(ctx) return { body = probe(ctx) } end } } }]]
         for _, seen in ipairs { house:request "GET /x/p/".json, (house:grants "probe") } do
@@ -245,7 +245,7 @@ describe("the fixture's script host", function()
                 end
                 return found
             end
-            return plugin { name = "p", usher = "0.5", records = { card = {} },
+            return plugin { name = "p", records = { card = {} },
                 commands = { command { name = "probe", summary = "s", run = probe } },
                 routes = { { "GET", "/", access = "public", run = function(ctx) return { body = probe(ctx) } end } } }]]
         assert.same({ false, false, false }, (house:grants "probe"))

@@ -20,7 +20,7 @@ local function begin_case(fields)
     return house
 end
 
-local function source(name, parts) return ('return plugin { name = %q, usher = "0.4", %s }'):format(name, parts) end
+local function source(name, parts) return ('return plugin { name = %q, %s }'):format(name, parts) end
 
 --- Installs a plugin whose command of the same name runs `body` with the argument `x`. Returns its permissions.
 local function install(name, needs, body)

@@ -20,9 +20,7 @@ local TWO_FACED = [[local installed = select(2, pcall(function() error "x" end))
 
 local function has(text, part) assert.truthy(text:find(part, 1, true), ("%q is not in %q"):format(part, text)) end
 
-local function new_house(level)
-    return test.house { rows = { "A: ........" }, policy = REWRITING_POLICY, feature_level = level }
-end
+local function new_house() return test.house { rows = { "A: ........" }, policy = REWRITING_POLICY } end
 
 local function rewrite(house, name, members) assert(house:run { "rewrite", name, json.encode(members) }) end
 

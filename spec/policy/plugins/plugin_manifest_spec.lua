@@ -46,6 +46,29 @@ describe("a plugin with the manifest that version 0.3.0 stored", function()
     end)
 end)
 
+describe("a stored manifest", function()
+    local function install_with(house, text, key, value)
+        house:install(text)
+        local manifest = house.store:plugins()[1].manifest
+        manifest[key] = value
+        rewrite(house, "p", { manifest = manifest })
+    end
+
+    it("that names a method which no longer exists can be listed and replaced", function()
+        local house, text = new_house(), source "needs = { tx = { 'book' } }"
+        install_with(house, text, "needs", { tx = { "take" }, commands = json.decode "[]", http = false, mail = false })
+        house:grants "plugins p"
+        assert.equal(2, house:install(text).revision)
+    end)
+
+    it("may lack a job that a built-in library has added since", function()
+        local house = new_house()
+        install_with(house, source "jobs = { a = next, b = next }, hooks = { take = function(tx) tx:enqueue 'b' end }",
+            "jobs", { "a" })
+        house:grants "hold 1 ann A1"
+    end)
+end)
+
 describe("the summary of a plugin's permissions", function()
     for body, expected in pairs {
         [command "options = { o = { 'bool', runs = 'key' } }"] = { "delegate", "key", "rights" },
@@ -54,7 +77,7 @@ describe("the summary of a plugin's permissions", function()
         [route ""] = { "scripts", "", "staff page" },
         [route "access = 'guest'"] = { "open-routes", "GET /x/p/a", "without a login" },
         ["hooks = { booked = next }"] = { "read", "", "ticket codes" },
-        ["questions = { { 'meal', 'text' } }"] = { "read", "", "gift card codes" },
+        ["questions = { { 'meal', 'string' } }"] = { "read", "", "gift card codes" },
         ["needs = { commands = { 'usher:order' } }"] = { "call", "order", "ticket codes" },
         ["needs = { tx = { 'refund', 'pay' } }"] = { "money", "tx:pay, tx:refund", "refunds" },
         ["secrets = { 'mailbox?' }"] = { "secrets", "mailbox", "passwords" },

@@ -3,7 +3,7 @@ local assert = require "luassert"
 local test = require "usher.test"
 local json = require("usher.house.core").json
 
-local FLAT, NEW = "price = function() return 3000 end", 'usher = "0.4", '
+local FLAT = "price = function() return 3000 end"
 
 local function new_house(policy)
     return test.house { policy = ("return policy { %s }"):format(policy or FLAT), rows = { "A: ......" },
@@ -23,6 +23,6 @@ local function has(text, part) assert.matches(part, text, 1, true) end
 local function rejection(house, line) return assert(select(2, house:run(line))) end
 
 return {
-    FLAT = FLAT, NEW = NEW, new_house = new_house, source = source, go = go, install_line = install_line, has = has,
+    FLAT = FLAT, new_house = new_house, source = source, go = go, install_line = install_line, has = has,
     rejection = rejection,
 }

@@ -1,7 +1,7 @@
 -- Tests that plugins can use the libraries of policies, and that likely mistakes in a plugin are reported.
 local shared = require "spec.policy.plugins.plugin_mistakes_setup"
 
-local FLAT, NEW = shared.FLAT, shared.NEW
+local FLAT = shared.FLAT
 local new_house, source, go, install_line = shared.new_house, shared.source, shared.go, shared.install_line
 local has, rejection = shared.has, shared.rejection
 
@@ -15,7 +15,7 @@ describe("a plugin", function()
     it("is told the line of a mistake with its records", function()
         for call, text in pairs { ["find { b = 1 }"] = "no index", ["put('1', { a = {} })"] = "the indexed field" } do
             local house = new_house()
-            house:install(source(NEW .. 'records = { r = { indexes = { "a" } } }, ' .. go('\ntx:records "r":' .. call)))
+            house:install(source('records = { r = { indexes = { "a" } } }, ' .. go('\ntx:records "r":' .. call)))
             has(rejection(house, "go").message, "command go: p/plugin.lua:2: " .. text)
         end
     end)
@@ -27,20 +27,26 @@ describe("a plugin", function()
         assert.is_nil(house:grants { "deploy-policy", ("return policy { %s }"):format(FLAT) }.warnings)
     end)
 
-    it("fails when it computes the name of a job or a setting that it lacks, if it is for Usher 0.4", function()
+    it("cannot give a job a delay without a unit", function()
+        local house = new_house()
+        house:install(source(go 'tx:enqueue "first"' .. [[, jobs = { later = function() end,
+            first = function(ctx) ctx:enqueue("later", nil, { delay = 900 }) end }]]))
+        house:grants "go"
+        assert.matches("^p/plugin%.lua:2: delay must be a duration with a unit", house:run_jobs()[1].error)
+    end)
+
+    it("fails when it computes the name of a job or a setting that it lacks", function()
         for code, message in pairs { ['return { tx:enqueue(("x"):lower()) }'] = "there is no job 'x'",
             ['return { tx.plugin.settings["x"] }'] = "there is no setting 'x'" } do
             local house = new_house()
             house:install(source(go(code)))
-            house:grants "go"
-            house:install(source(NEW .. go(code)))
             has(rejection(house, "go").message, message)
         end
     end)
 end)
 
-describe("a mistake is a warning, and an error in a plugin for Usher 0.4:", function()
-    local POLICY = FLAT .. [[, questions = { { "extra", "text" } },
+describe("the installation reports that", function()
+    local POLICY = FLAT .. [[, questions = { { "extra", "string" } },
         commands = { command { name = "mine", run = function() return {} end } }]]
     for message, body in pairs {
         ["plugin.lua:1: there is no job 'thnak'; did you mean 'thank'?"] =
@@ -49,21 +55,20 @@ describe("a mistake is a warning, and an error in a plugin for Usher 0.4:", func
             'settings = { limit = { "int", default = 1 } }, ' .. go "return tx.plugin.settings.limt",
         ["needs.commands: there is no command 'ordres'; did you mean 'orders'?"] =
             'needs = { commands = { "mine", "usher:order", "ordres" } }',
-        ["the policy and the plugin p both have the question 'extra'"] = 'questions = { { "extra", "amount" } }',
+        ["the policy and the plugin p both have the question 'extra'"] = 'questions = { { "extra", "money" } }',
         ["the policy and the plugin p both have the command 'mine'"] =
             'commands = { command { name = "mine", run = function() end } }',
     } do
         it(message, function()
             local house = new_house(POLICY)
-            has(rejection(house, install_line(NEW .. body)).message, message)
-            assert.same({ message }, house:grants(install_line(body)).warnings)
+            has(rejection(house, install_line(body)).message, message)
         end)
     end
 
     it("a new version has renamed a kind of record or a job that has entries", function()
         local house = new_house()
         local function version(kind, job)
-            return NEW .. ([[records = { %s = {} }, jobs = { %s = function() end }, hooks = { booked = function(tx, o)
+            return ([[records = { %s = {} }, jobs = { %s = function() end }, hooks = { booked = function(tx, o)
                 tx:records "%s":put(o.id, {}); tx:enqueue("%s", {}, { delay = "1d" }) end }]])
                 :format(kind, job, kind, job)
         end
@@ -80,23 +85,19 @@ describe("a mistake is a warning, and an error in a plugin for Usher 0.4:", func
         local house = new_house()
         house:install(source('summary = "Count", ' .. go ""))
         local other = 'summary = "Greet", jobs = { greet = function() end }'
-        has(house:grants(install_line(other, "--dry-run")).warnings[1], "nothing in common")
-        has(rejection(house, install_line(NEW .. other)).hint, "--expect 1")
-        house:grants(install_line(NEW .. other, "--expect", "1"))
+        has(rejection(house, install_line(other)).message, "nothing in common")
+        has(rejection(house, install_line(other)).hint, "--expect 1")
+        house:grants(install_line(other, "--expect", "1"))
     end)
 end)
 
 describe("a price function for an order with several events", function()
     local PRICE = "price = function(_, ask) return ask.event and 100 * ask.event.id + ask.size or 7 end"
 
-    it("sees the ticket's event in a policy or a plugin for Usher 0.4", function()
-        new_house(NEW .. PRICE):grants("book 1 ann A1 A2 2:A1", { price = 102 + 102 + 201 })
+    it("sees the ticket's event in a policy or a plugin", function()
+        new_house(PRICE):grants("book 1 ann A1 A2 2:A1", { price = 102 + 102 + 201 })
         local house = new_house()
-        house:install(source(NEW .. PRICE))
+        house:install(source(PRICE))
         house:grants("book 1 ann A1 A2 2:A1", { price = 102 + 102 + 201 })
-    end)
-
-    it("keeps its prices in another policy", function()
-        new_house(PRICE):grants("book 1 ann A1 A2 2:A1", { price = 21 })
     end)
 end)

@@ -3,7 +3,7 @@ local json = require "cjson"
 local test = require "usher.test"
 
 local function source(parts, name)
-    return ('return plugin { name = %q, usher = "0.4", %s }'):format(name or "club", parts)
+    return ('return plugin { name = %q, %s }'):format(name or "club", parts)
 end
 
 describe("a plugin", function()
@@ -58,7 +58,6 @@ usher_x_club_visits_total{plugin="club-visits"} 1
             refused(source 'metrics = { ["a b"] = { help = "", run = print } }', "is not a name")
             refused(source 'metrics = { a = { help = "x\\ny", run = print } }', "one line")
             refused(source 'metrics = { a = { help = "", label = "plugin", run = print } }', "other than 'plugin'")
-            refused('return plugin { name = "a", checks = { a = print } }', "needs the line usher")
         end)
     end)
 end)

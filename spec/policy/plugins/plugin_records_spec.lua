@@ -21,7 +21,7 @@ local verbs = {
         return table.concat(ids, " ")
     end,
 }
-return plugin { name = "club", usher = "0.4", %s,
+return plugin { name = "club", %s,
     commands = { command { name = "lua", args = { { "call", "json" } }, run = function(tx, req)
         local call = json.decode(req.call)
         return { result = verbs[call[1] ](tx, table.unpack(call, 2)) }

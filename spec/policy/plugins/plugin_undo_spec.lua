@@ -17,7 +17,7 @@ local verbs = {
     fill_keys = function(tx, first, last) for i = first, last do tx:set("k/" .. i, i) end end,
     key = function(tx, key) return tx:get(key) end,
 }
-return plugin { name = "club", usher = "0.4", %s,
+return plugin { name = "club", %s,
     commands = { command { name = "lua", args = { { "call", "json" } }, run = function(tx, req)
         local call = json.decode(req.call)
         return { result = verbs[call[1] ](tx, table.unpack(call, 2)) }

@@ -36,7 +36,7 @@ describe("a wrong call of tx in a hook", function()
     for what, code in pairs {
         ["a rejection on purpose"] = 'deny { code = "CONFLICT", message = "no" }',
         ["an error that the hook raises again"] = ("error(select(2, pcall(function() %s end)))"):format(FEE),
-        ["a seat that is taken"] = 'tx:take { customer = "x", seats = { tx:event "1":seat "A2" } }',
+        ["a seat that is taken"] = 'tx:book { customer = "x", seats = { tx:event "1":seat "A2" } }',
     } do
         it("is not " .. what, function()
             local house = house_with(("hooks = { cancel = function(tx, order)\n%s\nend }"):format(code))

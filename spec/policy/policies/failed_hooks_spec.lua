@@ -19,7 +19,7 @@ local NOTES = [[local function note(hook)
         while fault == "loop" and hook ~= "cancel" and hook ~= "refund" do end
     end
 end
-return plugin { name = "notes", usher = "0.4", settings = { fault = { "string", default = "none" } },
+return plugin { name = "notes", settings = { fault = { "string", default = "none" } },
     needs = { tx = { "block" } },
     hooks = { cancel = note "cancel", refund = note "refund", bill = note "bill", expire = note "expire" } }]]
 

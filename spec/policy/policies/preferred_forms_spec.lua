@@ -2,7 +2,7 @@
 local test = require "usher.test"
 local json = test.json
 
-local FLAT, NEW = "price = function() return 3000 end, ", 'usher = "0.4", '
+local FLAT = "price = function() return 3000 end, "
 
 local function new_house(policy)
     return test.house { policy = ("return policy { %s }"):format(FLAT .. (policy or "")),
@@ -51,25 +51,25 @@ describe("the methods that are named after commands", function()
 
     it("need a plugin's permission, each by its own name", function()
         local house, body = new_house(), go(('return tx:cancel(tx:hold { %s, seats = "A1" })'):format(ANN))
-        house:install(plugin(NEW .. 'needs = { tx = { "hold" } }, ' .. body))
+        house:install(plugin('needs = { tx = { "hold" } }, ' .. body))
         has(failure(house, "go"), "tx:cancel is not permitted")
-        house:install(plugin(NEW .. 'needs = { tx = { "hold", "cancel" } }, ' .. body))
+        house:install(plugin('needs = { tx = { "hold", "cancel" } }, ' .. body))
         house:grants("go", { status = "cancelled" })
     end)
 end)
 
 describe("an order", function()
     --- Returns what `read`, the source of a function of an order, gives in a hook and in a job of one plugin.
-    local function in_hook_and_job(declaration, read)
+    local function in_hook_and_job(read)
         local house = new_house()
         house:install(([[local read = %s
             local function try(order) return select(2, pcall(read, order)) end
-            return plugin { name = "p", %s needs = { commands = { "order", "orders" } },
+            return plugin { name = "p", needs = { commands = { "order", "orders" } },
                 hooks = { booked = function(tx, order) tx:set("hook", try(order)); tx:enqueue("j", order.id) end },
                 jobs = { j = function(ctx, job)
                     ctx:set("job", try(usher.order { job.data }))
                     for order in usher.each "orders" do ctx:set("list", try(order)) end
-                end } }]]):format(read, declaration))
+                end } }]]):format(read))
         local order = house:grants "book 1 ann A1=child FLOOR*2"
         assert.is_nil(house:run_jobs()[1].error)
         assert.same(house:plugin_data("p", "job"), house:plugin_data("p", "list"))
@@ -77,7 +77,7 @@ describe("an order", function()
     end
 
     it("has the same fields in a hook and in a job", function()
-        local hook, job, order = in_hook_and_job(NEW, [[function(order)
+        local hook, job, order = in_hook_and_job([[function(order)
             local out = {}
             for name in ("id order customer status expires_at booked_at price paid balance refund_owed currency " ..
                 "contact answers ticket_answers"):gmatch "%S+" do out[name] = order[name] end
@@ -91,30 +91,16 @@ describe("an order", function()
         assert.same({ order.id, order.id, { "FLOOR", 2, true } }, { job.id, job.order, job.place2 })
     end)
 
-    it("has no unknown fields in a plugin for Usher 0.4", function()
-        local hook, job = in_hook_and_job(NEW, "function(order) return { order.name } end")
+    it("has no unknown fields in a plugin", function()
+        local hook, job = in_hook_and_job("function(order) return { order.name } end")
         has(hook, "p/plugin.lua:1: order has no field 'name'")
         has(job, "p/plugin.lua:1: order has no field 'name'")
-        has(select(2, in_hook_and_job(NEW, "function(order) return #order.tickets end")), "use the command `tickets`")
+        has(select(2, in_hook_and_job("function(order) return #order.tickets end")), "use the command `tickets`")
     end)
 
-    it("is read as before by an older plugin", function()
-        local hook, job = in_hook_and_job("", [[function(order)
-            return { name = order.name == nil, order = order.order == nil, count = order.seats[1].count == nil }
-        end]])
-        assert.same({ name = true, order = true, count = false }, hook)
-        assert.same({ name = true, order = false, count = true }, job)
-    end)
-
-    it("follows the declaration of the code that reads it", function()
+    it("has no unknown fields in a policy", function()
         local hooks = "hooks = { booked = function(tx, order) tx:set('label', order.label) end }"
-        local house = new_house(NEW)
-        house:install(plugin(hooks))
-        house:grants "book 1 ann A1"
-        house = new_house(hooks)
-        house:install(plugin(NEW))
-        house:grants "book 1 ann A1"
-        has(failure(new_house(NEW .. hooks), "book 1 ann A1"), "policy.lua:1: order has no field 'label'")
+        has(failure(new_house(hooks), "book 1 ann A1"), "policy.lua:1: order has no field 'label'")
     end)
 
     it("is encoded without the added names", function()

@@ -8,7 +8,7 @@ describe("the hook tick", function()
             return policy { hooks = { tick = function(tx)
                 if tx.now < time.ms "2026-05-02 00:00 Europe/Helsinki" then return end
                 for order in tx:each_order { status = "booked" } do
-                    if order.metadata == '{"renew":true}' then tx:finish(order, "cancelled") end
+                    if order.metadata == '{"renew":true}' then tx:cancel(order) end
                 end
             end } }]] }
         h:grants { "book", "1", "ann", "A1", "A2", "--metadata", '{"renew":true}' }

@@ -146,10 +146,10 @@ describe("check warns about", function()
         local found = mistakes("policy", { ["base/mine.lua"] = "return {}", ["lazy.lua"] = [[
             return function() return pcall(require, "base.dates") end]], ["policy.lua"] = [[
             require "usher.rules"; require "base.mine"; require "lazy"; require "cjson"
-            require "engine.order_helpers"; require "usher.shared"
+            require "engine.order_helpers"; require "engine.asks"
             return policy {}]] })
         assert.equal(2, #found)
-        assert.matches("^policy.lua:2: engine.order_helpers, usher.shared are internal .* wrap a command", found[1])
+        assert.matches("^policy.lua:2: engine.order_helpers, engine.asks are internal .* wrap a command", found[1])
         assert.matches("^lazy.lua:1: base.dates is internal", found[2])
         assert.matches("base.dates is internal", warnings(plugin(hook 'print(require "base.dates")'))[1])
     end)

@@ -43,7 +43,7 @@ local function joined(...)
 end
 
 local LOG_LINES_PER_SECOND = 100
-local MIGRATION_PAUSE_MS = 10
+local MIGRATION_PAUSE = "10ms"
 
 --- Returns the plugin's `log` table. It drops lines beyond a limit, so that a loop cannot fill the node's disk.
 local function new_log(services)
@@ -153,8 +153,8 @@ local function add_storage(ctx, name, services, check_job)
         check_job(job)
         local arguments = { job, encoded(data) }
         for key, value in pairs(options or {}) do arguments[key] = value end
-        -- A numeric delay is in milliseconds.
-        if math.type(arguments.delay) then arguments.delay = arguments.delay .. "ms" end
+        -- The command would take a bare number for seconds.
+        if tonumber(arguments.delay) then error('delay must be a duration with a unit, such as "30s"', 2) end
         local added = run(self, "enqueue", arguments)
         return added.id, not added.already -- The second result is false if the job already existed.
     end
@@ -227,18 +227,18 @@ function M.load(installed, services)
 
     local secrets, missing = new_secrets(manifest, services)
     local venue = services.design or {}
-    local ctx = { name = installed.name, settings = mistakes.checked_settings(manifest, installed.settings),
+    local ctx = { name = installed.name, settings = mistakes.checked_settings(definition, installed.settings),
         secrets = secrets, log = log,
         site = services.site, usher = commands_of_plugin,
         design = venue, venue = venue.name, venue_address = venue.address, venue_logo = venue.logo,
         now = services.now, sleep = services.sleep, watch_http = function(watcher) state.http_watcher = watcher end }
     state.ctx = ctx
-    add_storage(ctx, installed.name, services, mistakes.job_check(manifest))
+    add_storage(ctx, installed.name, services, mistakes.job_check(definition))
 
     -- Every plugin has this job, because a rollback to a revision without records can leave it in the queue.
     definition.jobs["usher.migrate"] = definition.jobs["usher.migrate"] or function(_, job)
         local step = assert(services.usher.call("usher:plugin-migrate", { installed.name }))
-        if not step.done then return job:repeat_after(MIGRATION_PAUSE_MS) end
+        if not step.done then return job:repeat_after(MIGRATION_PAUSE) end
     end
 
     definition.jobs["usher.hook"] = definition.jobs["usher.hook"] or function(_, job)

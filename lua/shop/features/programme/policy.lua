@@ -1,10 +1,8 @@
 --- Adds the ruleset of productions, and its key `productions`. `tx:rulesets` does not list that ruleset.
 local companions = require "features.price_lists.companions"
-local helpers = require "engine.order_helpers"
 local limit_rule = require "features.price_lists.limit_rule"
 local policy = require "engine.policy"
 local price_lists = require "features.price_data.price_lists"
-local productions = require "features.productions.productions"
 local sale_dates = require "features.productions.sale_dates"
 local ticket_limits = require "features.price_data.ticket_limits"
 local waiting_room = require "features.waiting_room.install"
@@ -39,8 +37,4 @@ return {
             return (price_lists.shared_of_event(tx, event) or {}).full_price_name
         end
     end,
-    former_members = {
-        [helpers] = { productions = productions },
-        [policy.features] = { productions_defaults = inherit, complete_productions = complete },
-    },
 }

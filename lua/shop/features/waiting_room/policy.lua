@@ -1,4 +1,3 @@
-local policy = require "engine.policy"
 local waiting_room = require "features.waiting_room.install"
 
 ---@type PolicyFeature
@@ -6,5 +5,4 @@ return {
     order = 50,
     settings = { waiting_room = waiting_room.read },
     complete_ruleset = function(set) if set.waiting_room then waiting_room.install(set) end end,
-    former_members = { [policy.features] = { read_waiting_room = waiting_room.read } },
 }

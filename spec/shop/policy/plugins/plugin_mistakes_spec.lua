@@ -2,7 +2,7 @@
 local json = require("usher.house.core").json
 local shared = require "spec.policy.plugins.plugin_mistakes_setup"
 
-local FLAT, NEW = shared.FLAT, shared.NEW
+local FLAT = shared.FLAT
 local new_house, source, go, install_line = shared.new_house, shared.source, shared.go, shared.install_line
 local has, rejection = shared.has, shared.rejection
 
@@ -20,7 +20,7 @@ describe("a plugin", function()
     end)
 
     it("that issues codes gets a warning wherever it meets a venue that accepts none", function()
-        local body, bare = NEW .. 'needs = { tx = { "issue_code" } }', "return policy { " .. FLAT .. " }"
+        local body, bare = 'needs = { tx = { "issue_code" } }', "return policy { " .. FLAT .. " }"
         local house = new_house()
         has(house:grants(install_line(body, "--check")).warnings[1], "needs a price list")
         has(house:grants(install_line(body)).warnings[1], "no event accepts codes")

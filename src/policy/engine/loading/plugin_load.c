@@ -350,7 +350,7 @@ void plugins_open(lua_State *L)
         { "where", builtins_where },
         { NULL, NULL },
     };
-    modules_require(L, "features.plugins.released_runner");
+    modules_require(L, "features.plugins.runner");
     int module = lua_gettop(L);
     luaL_newlib(L, functions);
     int native = lua_gettop(L);
