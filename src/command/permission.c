@@ -1,8 +1,6 @@
 /* Implements the permission checks of permission.h. */
 #include "command/permission.h"
 
-#include "base/released_texts.h"
-
 int command_staff_role(const struct command_def *def)
 {
     if (def->access == ACCESS_PUBLIC) {
@@ -54,11 +52,8 @@ int user_check_command(const struct policy_user *user, const struct command_def 
                         access_name(def->access));
         error_hint(e, "log in first: --user NAME in a shell, or AUTH USER PASSWORD");
     } else {
-        /* Older versions of Usher recognize this error by the text RELEASED_NEEDS_ACCESS, so the
-         * message must keep that text. */
-        (void)error_set(e, ERR_NOPERM, "`%s" RELEASED_NEEDS_ACCESS "`%s`; user %.*s has `%s`",
-                        def->name, access_name(def->access), SPAN_ARG(user->name),
-                        access_name(user->access));
+        (void)error_set(e, ERR_NOPERM, "`%s` needs access `%s`; user %.*s has `%s`", def->name,
+                        access_name(def->access), SPAN_ARG(user->name), access_name(user->access));
         error_hint(e, "an admin can raise this user's `access` in config.lua, or add another key");
     }
     return e->code;

@@ -447,7 +447,7 @@ return {
     {
         name = "write-below-lowest-level", breaks = "no command runs below the lowest feature level",
         file = "src/cluster/log/propose.c",
-        from = "cluster_feature_level(c) < FEATURE_LEVEL_MIN", to = "cluster_feature_level(c) < 1",
+        from = "cluster_feature_level(c) >= FEATURE_LEVEL_MIN", to = "cluster_feature_level(c) >= 1",
         test = "test_feature", case = "test_first_write_waits_for_level",
     },
 }

@@ -25,7 +25,7 @@ return {
         { "moved", "bool", help = "declare that the data has [moved](../operate/copies.md#move-a-server) here, and "
             .. "replaces its original" },
         { "raise-level", "bool", key = "raises_level",
-            help = "open data whose feature level is held below 5, and raise it to 5" },
+            help = "open data whose feature level is held below 9, and raise it to 9" },
         { "shift-ports", "string", key = "shift", meta = "N", help = "add N to every port in the profile" },
     },
     run = function(o)

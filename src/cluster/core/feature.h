@@ -7,15 +7,16 @@
  * Level 3 (version 0.3.0) adds typed order fields, the ledger, plugins and jobs.
  * Level 4 (version 0.4.0) adds EFFECT_ORDER_PUT, EFFECT_RETIRE, the order field
  * `cancelled_tickets`, and records in the key-value data that only a 0.4.0 leader maintains.
- * Levels 5 (version 0.5.0) to 10 (version 0.10.0) add the effects and records that
+ * Levels 5 (version 0.5.0) to 9 (version 0.9.0) add the effects and records that
  * storage-formats.md marks with them.
+ * Level 10 (version 0.10.0) adds no effect. It shows that every member runs that version.
  *
  * A release that changes one of these formats must add a level here and raise FEATURE_LEVEL. It may
  * write the new format only once cluster_feature_level() has reached that level. During a rolling
  * upgrade, the cluster therefore keeps writing what its oldest member can read.
  *
  * A release before OLDEST_PEER cannot share a cluster with this one. Data of every level is read
- * and applied, but no command that writes runs below FEATURE_LEVEL_MIN. */
+ * and applied, but the leader raises it to FEATURE_LEVEL_MIN before it writes anything else. */
 #ifndef USHER_CLUSTER_FEATURE_H
 #define USHER_CLUSTER_FEATURE_H
 

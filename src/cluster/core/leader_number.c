@@ -37,9 +37,6 @@ void leader_number_record(struct cluster *c, struct buf *entry)
     struct store *s = c->store;
     struct reader r;
     struct entry_head head;
-    if (store_feature_level(s) < LEVEL_FEED) {
-        return;
-    }
     const uint64_t number = own_number(c);
     if (store_history_leader(s, store_index(s)) == number || entry->failed ||
         entry_open(&r, entry->data, entry->len, &head, NULL) != 0) {

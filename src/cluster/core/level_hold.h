@@ -1,8 +1,8 @@
 /* The operator's hold on the feature level, which keeps the way back to an older release open.
  *
- * No command runs below FEATURE_LEVEL_MIN, and a rise would close that way. So a node refuses data
- * that is held below that level, unless it was started with --raise-level. The level then rises to
- * FEATURE_LEVEL_MIN, and the hold remains. */
+ * Nothing is written below FEATURE_LEVEL_MIN, and a rise would close that way. So a node refuses
+ * data that is held below that level, unless it was started with --raise-level. The level then
+ * rises to FEATURE_LEVEL_MIN, and the hold remains. */
 #ifndef USHER_CLUSTER_LEVEL_HOLD_H
 #define USHER_CLUSTER_LEVEL_HOLD_H
 

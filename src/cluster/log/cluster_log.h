@@ -32,6 +32,9 @@ bool batch_is_open(const struct cluster *c);
 unsigned batches_in_flight(const struct cluster *c);
 /* Calls the `undone` callback if uncommitted batches have been undone since the last call. */
 void propose_notify_undone(struct cluster *c);
+/* Returns an error until feature_raise_run() has reached FEATURE_LEVEL_MIN, because this release
+ * writes no older format. */
+[[nodiscard]] int check_writable_level(const struct cluster *c, struct error *e);
 /* Like cluster_batch_open(), but works at every feature level. */
 int batch_open_internal(struct cluster *c, uint64_t *index, uint64_t *time_ms, struct error *e);
 /* Like cluster_batch_propose(), but for a batch that the cluster module itself has created. No
@@ -67,7 +70,8 @@ uint64_t write_time_ms(const struct cluster *c, uint64_t index);
  * cluster_batch_open(). */
 int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t *index,
                 struct error *e);
-/* Like record_save(), but sets `count` records, at least one, in the same transaction. */
+/* Like record_save(), but sets `count` records, at least one, in the same transaction. It also
+ * works below FEATURE_LEVEL_MIN, where the records must raise the level. */
 int records_save(struct cluster *c, const struct kv *records, size_t count, uint64_t *index,
                  struct error *e);
 

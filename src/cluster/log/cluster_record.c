@@ -49,7 +49,7 @@ int records_save(struct cluster *c, const struct kv *records, size_t count, uint
 {
     uint64_t entry_index = 0, time_ms = 0;
     struct buf entry = BUF_INIT;
-    /* Commands wait for the feature level, so a cluster's first entry always passes here. */
+    /* A cluster's first entry raises the feature level, so it always passes here. */
     bool marks = store_time_ms(c->store) == 0 && core_mark_is_wanted(c);
     int rv = batch_open_internal(c, &entry_index, &time_ms, e);
     if (rv != 0) {
@@ -74,5 +74,6 @@ int record_save(struct cluster *c, const char *name, struct span bytes, uint64_t
                 struct error *e)
 {
     struct kv record = { span_of(name), bytes };
-    return records_save(c, &record, 1, index, e);
+    int rv = check_writable_level(c, e);
+    return rv != 0 ? rv : records_save(c, &record, 1, index, e);
 }

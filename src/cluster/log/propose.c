@@ -200,18 +200,22 @@ static int check_space(const struct cluster *c, struct error *e)
     return 0;
 }
 
-/* Like check_can_open(), for a batch of commands. Commands write only in the formats of this
- * release and the previous one, so they wait until feature_raise_run() has left the older ones. */
+int check_writable_level(const struct cluster *c, struct error *e)
+{
+    if (cluster_feature_level(c) >= FEATURE_LEVEL_MIN) {
+        return 0;
+    }
+    int rv = level_hold_check(c, e);
+    return rv != 0 ? rv
+                   : error_set(e, ERR_NOTREADY, "the leader is still raising the feature level");
+}
+
+/* Like check_can_open(), for a batch of commands. */
 static int check_can_run_commands(struct cluster *c, struct error *e)
 {
     int rv = check_can_open(c, e);
     rv = rv != 0 ? rv : check_space(c, e);
-    if (rv == 0 && cluster_feature_level(c) < FEATURE_LEVEL_MIN) {
-        rv = level_hold_check(c, e);
-        return rv != 0
-                   ? rv
-                   : error_set(e, ERR_NOTREADY, "the leader is still raising the feature level");
-    }
+    rv = rv != 0 ? rv : check_writable_level(c, e);
     if (rv == 0 && core_mark_is_set(c->store) != c->o.is_core_alone) { /* Invariant CM1. */
         return error_set(e, ERR_NOTREADY, "the cluster is changing to the full program");
     }

@@ -22,7 +22,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "base/released_texts.h"
 #include "cluster/core/core_mark.h"
 #include "cluster/members/members.h"
 
@@ -59,7 +58,7 @@ static bool redials(struct cluster *c, struct cluster_peer *p, struct cluster_ch
         p->down_code = 0;
         transport_disconnect(c->transport, p->address);
         transport_connect(c->transport, p->address);
-        report_not_started(st, RELEASED_NO_ANSWER " yet");
+        report_not_started(st, "no answer yet");
     }
     return p->is_redialed;
 }
@@ -114,8 +113,7 @@ static int explain_disconnected(struct cluster *c, struct cluster_peer *p,
     if (p->down_code == ERR_CORRUPT) { /* The reply to the handshake was malformed. */
         report_waiting(st, "the server at that address is not an usher node");
     } else {
-        /* Report the last connection error (p->down), or else the text "no answer yet". */
-        report_not_started(st, p->down_code != 0 ? p->down : RELEASED_NO_ANSWER " yet");
+        report_not_started(st, p->down_code != 0 ? p->down : "no answer yet");
     }
     return ERR_NOTREADY;
 }
@@ -207,7 +205,7 @@ int candidate_check_replaced(struct cluster *c, const struct raft_server *old, u
      * node is rejected, and the rejected_* fields then hold the node's ID and address. */
     if (p == NULL || p->rejected_id == 0 || p->rejected_id == old->id ||
         strcmp(p->rejected_address, old->address) != 0) {
-        report_not_started(st, RELEASED_NO_ANSWER " yet from a node with an empty data directory");
+        report_not_started(st, "no answer yet from a node with an empty data directory");
         return ERR_NOTREADY;
     }
     if (p->rejected_cluster != 0 && p->rejected_cluster != c->identity.cluster_id) {

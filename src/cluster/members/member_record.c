@@ -67,7 +67,7 @@ static void encode_record(const struct member_op *op, struct buf *b)
     for (unsigned i = 0; i < result_count; i++) {
         put_result(b, &op->results[i]);
     }
-    if (op->force) { /* Versions before 0.9.0 ignore this byte. */
+    if (op->force) {
         buf_put_u8(b, 1);
     }
 }

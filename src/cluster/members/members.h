@@ -117,7 +117,7 @@ void member_end(struct member_op *op, const struct member_result *result);
 const struct member_result *member_result_of(const struct member_op *op, uint64_t id);
 
 /* Returns 0 unless this node is draining, and otherwise the log index that was next when the drain
- * began, which puts several drains in order. Nodes before 0.9.0 report 1 instead. */
+ * began, which puts several drains in order. */
 uint64_t member_drain_turn(const struct cluster *c);
 
 /* ---- Requesting a membership change from any node (member_request.c) ------------------------- */

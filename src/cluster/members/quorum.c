@@ -62,10 +62,8 @@ static const char *disk_fault(const struct cluster_member *m)
 
 static const char *log_fault(const struct cluster_member *m, uint64_t stored_index)
 {
-    /* Versions before 0.7.0 do not report what they have stored. */
-    const bool is_untold = m->vitals_ms != UINT64_MAX && m->vitals.members_hash == 0;
     const bool has_stored = m->match >= stored_index || m->vitals.stored >= stored_index;
-    return is_untold || has_stored ? NULL : "it has not stored the latest entries";
+    return has_stored ? NULL : "it has not stored the latest entries";
 }
 
 /* With `ignores_disks`, a full or slow disk counts once it has stored the entry. */

@@ -18,9 +18,7 @@
 #include "cluster/raft/raft_state.h"
 
 /* The longest wait for answers after the start, in election timeouts. */
-#define ASK_ELECTIONS    6u
-/* The first feature level whose nodes know WIRE_MEMBERSHIP. */
-#define MEMBERSHIP_LEVEL 8
+#define ASK_ELECTIONS 6u
 
 bool is_sole_voter(const struct cluster *c)
 {
@@ -137,8 +135,7 @@ void sole_voter_start(struct cluster *c)
 void sole_voter_on_link(struct cluster *c, struct cluster_peer *p,
                         const struct transport_peer *handshake)
 {
-    p->owes_membership = handshake != NULL && handshake->cluster_id != 0 &&
-                         handshake->feature_level >= MEMBERSHIP_LEVEL;
+    p->owes_membership = handshake != NULL && handshake->cluster_id != 0;
     c->driver_state->asked_ms = 0;
 }
 

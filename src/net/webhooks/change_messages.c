@@ -6,8 +6,9 @@
  * message still shows each order as it was at the committed entry, with the seat labels of that
  * time.
  *
- * A new leader continues the messages by their numbers, so all members must count them alike. The
- * messages that version 0.8.0 lacks therefore exist only for entries whose leader has a number. */
+ * A new leader continues the messages by their numbers, and stored progress refers to them, so an
+ * entry must always yield the same messages. Those that came with feature level 9 therefore exist
+ * only for entries whose leader has a number. */
 #include "net/webhooks/change_messages.h"
 
 #include <string.h>
@@ -24,8 +25,7 @@
 #include "store/history.h"
 #include "store/ledger/ledger.h"
 
-/* A new leader continues the messages by their numbers, and an older node counts none for the seats
- * that a new chart renames. */
+/* An entry below this feature level has no message for the seats that a new chart renames. */
 #define RENAMES_LEVEL     6
 /* The transaction in which the leader drops an order after `keep_ended`. */
 #define AGEING_COMMAND    "drop-order"

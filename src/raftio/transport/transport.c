@@ -35,7 +35,6 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/released_texts.h"
 #include "raftio/transport/transport_conn.h"
 
 #define TICK_MS          250
@@ -281,8 +280,7 @@ static void on_connected(void *arg, int status, struct env_stream *stream)
     struct error e;
     error_clear(&e);
     if (status != 0) {
-        /* RELEASED_NO_ANSWER is the text "no answer", which clients of older releases look for. */
-        (void)error_set(&e, status, status == ERR_NOTFOUND ? "no such host" : RELEASED_NO_ANSWER);
+        (void)error_set(&e, status, status == ERR_NOTFOUND ? "no such host" : "no answer");
         log_debug("cannot reach %s: %s", l->address, e.message);
         link_down(l, NULL, &e);
         link_retry(l);

@@ -125,9 +125,7 @@ static void push_vitals(lua_State *L, const struct cluster_member *m)
     script_set_bool(L, "has_led_alone", v->has_led_alone != 0);
     script_set_bool(L, "lacks_file", v->lacks_file != 0);
     script_set_bool(L, "start_fails", v->start_fails != 0);
-    if (v->members_hash != 0) {
-        script_set_integer(L, "stored", v->stored);
-    }
+    script_set_integer(L, "stored", v->stored);
     script_set_integer(L, "crashes", v->crashes);
     script_set_integer(L, "uptime_ms", v->uptime_ms);
     script_set_integer(L, "clock_jump_ms", v->clock_jump_ms);

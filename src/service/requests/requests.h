@@ -114,11 +114,9 @@ enum { OUTCOME_OK, OUTCOME_ERROR, OUTCOME_NOT_LEADER };
  * which is the limit on unpaid seats for the guest's IP address. The entry is optional, and comes
  * after the FORWARD_GUEST_MARK entry. */
 #define FORWARD_SHARE_MARK '\3'
-/* Marks the optional entry after those, which has policy_user.guest_spent as one digit. Version
- * 0.4.0 takes it for a role that nothing asks for. */
+/* Marks the optional entry after those, which has policy_user.guest_spent as one digit. */
 #define FORWARD_SPENT_MARK '\4'
-/* A first entry that starts with this byte stands for policy_user.is_node. Version 0.8.0 takes it
- * for a role that nothing asks for. */
+/* A first entry that starts with this byte stands for policy_user.is_node. */
 #define FORWARD_NODE_MARK  '\5'
 
 struct forwarding *forwarding_new(struct env *env); /* Returns NULL if memory runs out. */

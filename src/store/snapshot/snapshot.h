@@ -52,8 +52,7 @@ enum item_kind {
 };
 
 /* The END block has one object count for each kind of item. Returns how many of these counts it
- * contains. The last one, for ledger entries, is omitted if it is 0, so that Usher 0.2.0 can read
- * the snapshot. */
+ * contains. The last one, for ledger entries, is omitted if it is 0. */
 static inline int item_kinds_counted(const uint64_t counts[ITEM_KINDS])
 {
     return counts[ITEM_LEDGER] > 0 ? ITEM_KINDS : ITEM_LEDGER;

@@ -1,6 +1,10 @@
 /* Tests feature levels with nodes that pretend to be older or newer versions. */
+#include <stdio.h>
+
 #include "cluster/core/feature.h"
 #include "world.h"
+
+enum { LEVEL_A = FEATURE_LEVEL_MIN, LEVEL_B, LEVEL_C, LEVEL_D };
 
 struct wanted {
     struct world *w;
@@ -57,13 +61,20 @@ static void check_entries(struct world *w, uint32_t level)
     world_check(w);
 }
 
+static void assert_level(const char *text, const char *words, int level)
+{
+    char wanted[64];
+    (void)snprintf(wanted, sizeof wanted, "%s %d", words, level);
+    assert_non_null(strstr(text, wanted));
+}
+
 /* Once all members support a higher level, every node switches to it. */
 static void test_level_is_raised(void **state)
 {
     (void)state;
-    struct world *w = start(1, 7, 7, 7);
-    wait_level(w, 7);
-    check_entries(w, 7);
+    struct world *w = start(1, LEVEL_C, LEVEL_C, LEVEL_C);
+    wait_level(w, LEVEL_C);
+    check_entries(w, LEVEL_C);
     world_free(w);
 }
 
@@ -72,20 +83,20 @@ static void test_level_is_raised(void **state)
 static void test_oldest_member_decides(void **state)
 {
     (void)state;
-    struct world *w = start(2, 8, 8, 5);
+    struct world *w = start(2, LEVEL_D, LEVEL_D, LEVEL_A);
     sim_run(w->sim, 5000);
-    check_entries(w, 5);
-    wait_level(w, 5);
+    check_entries(w, LEVEL_A);
+    wait_level(w, LEVEL_A);
     for (unsigned i = 0; i < 3; i++) { /* Perform a rolling upgrade. */
-        restart(w, i, i == 2 ? 6 : 8);
+        restart(w, i, i == 2 ? LEVEL_B : LEVEL_D);
         world_settle(w);
-        check_entries(w, i == 2 ? cluster_feature_level(w->nodes[0].c) : 5);
+        check_entries(w, i == 2 ? cluster_feature_level(w->nodes[0].c) : LEVEL_A);
     }
-    wait_level(w, 6);
-    check_entries(w, 6);
-    restart(w, 2, 8);
-    wait_level(w, 8);
-    check_entries(w, 8);
+    wait_level(w, LEVEL_B);
+    check_entries(w, LEVEL_B);
+    restart(w, 2, LEVEL_D);
+    wait_level(w, LEVEL_D);
+    check_entries(w, LEVEL_D);
     world_free(w);
 }
 
@@ -93,18 +104,18 @@ static void test_oldest_member_decides(void **state)
 static void test_absent_member_blocks_raise(void **state)
 {
     (void)state;
-    struct world *w = start(3, 5, 5, 5);
+    struct world *w = start(3, LEVEL_A, LEVEL_A, LEVEL_A);
     node_stop(&w->nodes[2]);
-    restart(w, 0, 6);
+    restart(w, 0, LEVEL_B);
     world_settle(w);
-    restart(w, 1, 6);
+    restart(w, 1, LEVEL_B);
     world_settle(w);
     sim_run(w->sim, 10000);
-    check_entries(w, 5);
-    w->nodes[2].feature_level = 6;
+    check_entries(w, LEVEL_A);
+    w->nodes[2].feature_level = LEVEL_B;
     node_start(&w->nodes[2]);
-    wait_level(w, 6);
-    check_entries(w, 6);
+    wait_level(w, LEVEL_B);
+    check_entries(w, LEVEL_B);
     world_free(w);
 }
 
@@ -113,17 +124,17 @@ static void test_absent_member_blocks_raise(void **state)
 static void test_earlier_announcement_does_not_count(void **state)
 {
     (void)state;
-    struct world *w = start(7, 7, 5, 7);
+    struct world *w = start(7, LEVEL_C, LEVEL_A, LEVEL_C);
     world_propose(w, 2); /* Make sure that all three nodes are connected. */
     node_stop(&w->nodes[2]);
-    restart(w, 1, 7);
+    restart(w, 1, LEVEL_C);
     world_settle(w);
     sim_run(w->sim, 10000);
-    check_entries(w, 5);
-    w->nodes[2].feature_level = 6;
+    check_entries(w, LEVEL_A);
+    w->nodes[2].feature_level = LEVEL_B;
     node_start(&w->nodes[2]);
-    wait_level(w, 6);
-    check_entries(w, 6);
+    wait_level(w, LEVEL_B);
+    check_entries(w, LEVEL_B);
     world_free(w);
 }
 
@@ -134,12 +145,12 @@ static void check_older_version_rejected(uint64_t seed, uint64_t snapshot_bytes)
     struct world *w = world_new(seed, 3);
     w->settings.snapshot_bytes = snapshot_bytes;
     for (unsigned i = 0; i < 3; i++) {
-        w->nodes[i].feature_level = 7;
+        w->nodes[i].feature_level = LEVEL_C;
     }
     world_start(w);
     world_wait_leader(w);
-    wait_level(w, 7);
-    check_entries(w, 7);
+    wait_level(w, LEVEL_C);
+    check_entries(w, LEVEL_C);
     world_propose(w, 60);
     if (snapshot_bytes != 0) {
         assert_true(node_status(&w->nodes[2]).snapshot_index > 5);
@@ -148,8 +159,8 @@ static void check_older_version_rejected(uint64_t seed, uint64_t snapshot_bytes)
     if (snapshot_bytes == 1) {
         node_stop(&w->nodes[2]);
         world_propose(w, 10);
-        restart(w, 0, 7);
-        restart(w, 1, 7);
+        restart(w, 0, LEVEL_C);
+        restart(w, 1, LEVEL_C);
         world_settle(w);
         sim_run(w->sim, 2000);
         node_start(&w->nodes[2]);
@@ -158,15 +169,15 @@ static void check_older_version_rejected(uint64_t seed, uint64_t snapshot_bytes)
     }
     node_stop(&w->nodes[2]);
     struct error e = { 0 };
-    w->nodes[2].feature_level = 6;
+    w->nodes[2].feature_level = LEVEL_B;
     assert_int_equal(node_try_start(&w->nodes[2], &e), ERR_CONFLICT);
-    assert_non_null(strstr(e.message, "feature level 7"));
+    assert_level(e.message, "feature level", LEVEL_C);
     assert_non_null(strstr(e.hint, "upgrade this node"));
     sim_run(w->sim, 1000);
-    w->nodes[2].feature_level = 7;
+    w->nodes[2].feature_level = LEVEL_C;
     node_start(&w->nodes[2]);
     world_check(w);
-    assert_int_equal(cluster_feature_level(w->nodes[2].c), 7);
+    assert_int_equal(cluster_feature_level(w->nodes[2].c), LEVEL_C);
     world_free(w);
 }
 
@@ -183,8 +194,8 @@ static void test_older_version_does_not_start(void **state)
 static void test_handshake_rejects_older_version(void **state)
 {
     (void)state;
-    struct world *w = start(6, 6, 6, 6);
-    wait_level(w, 6);
+    struct world *w = start(6, LEVEL_B, LEVEL_B, LEVEL_B);
+    wait_level(w, LEVEL_B);
     struct node *d = &w->nodes[3];
     d->w = w;
     d->address = world_names[3];
@@ -196,18 +207,18 @@ static void test_handshake_rejects_older_version(void **state)
     sim_run(w->sim, 10000);
     assert_non_null(strstr(node_status(d).waiting, "runs a version before " OLDEST_PEER));
     node_stop(d);
-    d->feature_level = 5;
+    d->feature_level = LEVEL_A;
     node_start(d);
     sim_run(w->sim, 10000);
     const char *waiting = node_status(d).waiting;
-    assert_non_null(strstr(waiting, "d:1 supports only feature level 5"));
-    assert_non_null(strstr(waiting, "this cluster uses level 6"));
+    assert_level(waiting, "d:1 supports only feature level", LEVEL_A);
+    assert_level(waiting, "this cluster uses level", LEVEL_B);
     node_stop(d);
-    d->feature_level = 6;
+    d->feature_level = LEVEL_B;
     node_start(d);
     sim_run(w->sim, 10000);
     assert_non_null(strstr(node_status(d).waiting, "usher add-node d:1"));
-    check_entries(w, 6);
+    check_entries(w, LEVEL_B);
     node_stop(d);
     world_free(w);
 }

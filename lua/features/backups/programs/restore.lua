@@ -30,7 +30,7 @@ local function print_next_steps(o, address, summary)
     program.note(("This is a new cluster of one node. Start %s, then add the others with `usher add-node ADDR --at "
         .. "%s`, each with an empty data directory."):format(address, address))
     if summary.is_held_too_low then
-        program.note "The feature level is held below 5, so start the node once with `usher node --raise-level`."
+        program.note "The feature level is held below 9, so start the node once with `usher node --raise-level`."
     end
     if can_carry_over then
         program.note("The archive may have later sales, refunds and erasures. Run `usher carry-over` before "

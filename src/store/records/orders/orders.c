@@ -188,7 +188,7 @@ uint64_t order_hash(const struct order *o, uint64_t serial)
     /* Hash the bytes before the `customer` pointer. The customer's hash replaces the pointer. */
     uint64_t h = hash64(o, offsetof(struct order, customer));
     /* Hash the members from `booked_ms` on, and the data that follows the struct. Leave out those
-     * members if they are all zero, so that older releases of Usher compute the same hash. */
+     * members if they are all zero, so that the digests in old logs and backups still match. */
     size_t second_start = order_extended(o) ? offsetof(struct order, booked_ms) : sizeof *o;
     h = hash_mix(h, hash64((const char *)o + second_start, order_bytes(o) - second_start));
     h = hash_mix(h, hash64_seed(o->customer, o->customer_len, SEED_CUSTOMER));
