@@ -41,11 +41,7 @@ end
 
 --- Returns the last `apply`, and the function with which a plan sends commands.
 local function greet(connection)
-    local applied = program.amending(function(problem)
-        if not problem.unknown_command then return end
-        problem.code, problem.message = "CONFLICT", "this node's version of Usher is too old for `usher apply`"
-        problem.hint = "upgrade every node first"
-    end, connection.call, connection, { "usher:applied" })
+    local applied = connection:call { "usher:applied" }
     return host.json.decode(applied), function(words) return connection:call(words) end
 end
 

@@ -2,7 +2,6 @@
 --- parts until all are stored, so that two parts which need each other can change.
 local audit = require "features.access.audit"
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local crypto = require "usher.crypto"
 local dependencies = require "features.plugins.dependencies"
 local origin = require "features.sharing.origin"
@@ -126,8 +125,7 @@ end
 ---@param req table
 ---@return table
 function M.run(tx, req)
-    capabilities.need(tx, "joint_deployments", "`usher apply`")
-    origin.check(tx, req)
+    origin.check(req)
     if req.later and not tx.dry_run then reject("BADARG", "--later needs --dry-run") end
     local changes = shapes.accept(CHANGES, "", json.decode(req.changes), "changes")
     local response = { state = M.state(tx), plugins = json.list {} }

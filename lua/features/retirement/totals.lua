@@ -8,7 +8,6 @@
 ---
 --- A month's sums are a linked list, because a node command can look up keys but not list them. After a
 --- retirement, they move to packs, which take a small fraction of the memory.
-local capabilities = require "engine.capabilities"
 local codecs = require "base.codecs"
 local crypto = require "usher.crypto"
 local retirement_keys = require "features.retirement.stored"
@@ -96,7 +95,6 @@ end
 
 function Tally:add_row(month_name, day, report, row)
     local values = {}
-    if row.comp_base and not capabilities.has(self.tx, "free_tickets") then row.comp_base, row.comp_tax = 0, 0 end
     row.production = row.event and self:production_of(row.event)
     for i, name in ipairs(M.FIELDS) do values[i] = row[name] or "" end
     local key = month_name .. report .. table.concat(values, "\1")

@@ -14,7 +14,7 @@ return policy {
 ]]
 local PLUGIN = [[
 local money = require "money"
-return plugin { usher = "0.7", name = "%s", settings = { fee = { "int" } }, %s
+return plugin { name = "%s", settings = { fee = { "int" } }, %s
     price = function(tx, _, _, price) return price + money.cents(tx.plugin.settings.fee) end }
 ]]
 local FILE = [[

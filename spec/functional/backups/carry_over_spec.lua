@@ -29,7 +29,7 @@ describe("carry-over", function()
 
     it("carries the records of a plugin over with their indexes, in the version that is installed", function()
         local function install(more)
-            run("install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "club", usher = "0.4",
+            run("install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "club",
                 records = { visit = { indexes = { "level" }, personal = true } }, hooks = {
                     booked = function(tx, order)
                         tx:records "visit":put("v" .. order.seats[1].label, { order = order.id, level = "gold",

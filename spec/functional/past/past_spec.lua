@@ -50,7 +50,7 @@ end
 
 local function run_script(name, text, ...)
     files.write(c.dir .. "/" .. name, text)
-    local status, out, err = c:run("run", c.dir .. "/" .. name, ...)
+    local status, out, err = c:run("run", "--yes", c.dir .. "/" .. name, ...)
     assert(status == 0, out .. err)
     return whole(send("runs")[1].run)
 end
@@ -160,7 +160,7 @@ describe("the past, with an archive,", function()
         assert.same({ true, "run", "order", 6 }, { rows[1].from_beginning, rows[2].kind, rows[3].kind, #rows })
         assert.equal(run, whole(timeline("order", orders[1])[3].run))
         has(console(("scratch --before-run %s\ncompare club"):format(run)), 'metadata.stop deleted, was "s1"')
-        run_script("repair.lua", files.read "docs/operate/recover.md":match "(%-%- repair%.lua.-)```", run, "--yes")
+        run_script("repair.lua", files.read "docs/operate/recover.md":match "(%-%- repair%.lua.-)```", run)
         for i, stop in ipairs { "s1", "s2", "new" } do
             assert.same({ stop = stop }, send("order", orders[i]).metadata)
         end

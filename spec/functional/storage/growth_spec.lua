@@ -20,7 +20,7 @@ describe("a node with many orders", function()
     local c
     local function script(text, ...)
         cluster.write(c.dir .. "/script.lua", 'local script = require "usher.script"\n' .. text)
-        local _, out, err = c:run("run", c.dir .. "/script.lua", ...)
+        local _, out, err = c:run("run", "--yes", c.dir .. "/script.lua", ...)
         return out .. err
     end
 

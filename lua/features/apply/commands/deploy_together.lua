@@ -21,7 +21,7 @@ return command {
     },
     errors = {
         BADARG = "The policy or a plugin does not load, or a setting is invalid.",
-        CONFLICT = "The state is not the expected one, the parts do not fit together, or a node runs an older version.",
+        CONFLICT = "The state is not the expected one, or the parts do not fit together.",
         DENIED = "Undoing a migration would not restore all data.",
     },
     run = function(tx, req) return require("features.apply.transaction").run(tx, req) end,

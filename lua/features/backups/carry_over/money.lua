@@ -1,5 +1,4 @@
 --- Copies the later ledger entries of a CarryGroup.
-local capabilities = require "engine.capabilities"
 local features = require "features.backups.carry_over.features"
 local payment_methods = require "base.payment_methods"
 local versions = require "features.backups.carry_over.versions"
@@ -150,8 +149,8 @@ end
 
 --- Returns this ledger's number of the entry that `entry` undoes, or 0 if there is none here.
 ---@param archive CarryArchive
-local function undone_by(tx, entry, renumbered, archive)
-    if not (entry.undoes and capabilities.has(tx, "copied_undos")) then return 0 end
+local function undone_by(entry, renumbered, archive)
+    if not entry.undoes then return 0 end
     if not archive.history and entry.undoes <= archive.entries_before then return entry.undoes end
     return renumbered[entry.undoes] or 0
 end
@@ -221,7 +220,7 @@ function M.copy_entries(tx, entries, archive, follows, continues)
     local copied = 0 -- The position up to which copy_run has copied the entries.
     for i, entry in ipairs(entries) do
         local copy = versions.with(entry, { payment = payment_of(entry, numbers, archive), kept = 0,
-            undoes = undone_by(tx, entry, renumbered, archive) })
+            undoes = undone_by(entry, renumbered, archive) })
         local equal = ledgers[entry.order].own[identity_of(entry, archive.history)]
         local is_whole = follows[entry.order] and continues[entry.order] and not entry.other_order
         if follows[entry.order] then copy.kept = entry.kept - kept_of(tx:order(entry.order)) end

@@ -1,7 +1,6 @@
 --- The transactions that follow a restore: `restore-status`, `reopen-sales`, and `carry-step`, with which
 --- node/commands/carry_over.lua changes the replicated state.
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 
 --- Loaded late, because a copy of this file in a policy must also load on releases without that module.
 local function restored() return require "features.backups.restored" end
@@ -61,7 +60,6 @@ function actions.chart(tx, change)
 end
 
 function actions.request(tx, result)
-    capabilities.need(tx, "copied_requests", "carrying request IDs over")
     tx:request_put(result)
     return true
 end
@@ -103,7 +101,6 @@ end
 
 --- Stores a text for `doctor`.
 function actions.note_twice(tx, item)
-    capabilities.need(tx, "used_twice", "naming what was used twice")
     tx:set(("%s%04d"):format(restored().TWICE, item.number), item.text)
     return true
 end
@@ -200,7 +197,6 @@ return {
         args = { { "step", "string", means = "internal", secret = true, help = "the work to do, as JSON" } },
         errors = {
             BADARG = "The step is malformed.",
-            CONFLICT = "A node still runs a version before 0.4.0.",
             NOTFOUND = "The cluster was not restored from an archive with later changes.",
         },
         run = carry_step,

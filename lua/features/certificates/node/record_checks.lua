@@ -1,7 +1,6 @@
 --- The checks of `doctor` that `web.url` has the right port, and that this cluster responds at every address in its DNS
 --- record. A timer does the lookups, because `doctor` must not wait for a resolver that hangs.
 -- luacheck: read globals now sleep
-local capabilities = require "engine.capabilities"
 
 local M = {}
 
@@ -43,7 +42,7 @@ end
 --- Returns a URL of the shop, and the body with which only this cluster responds to it. No cache has it yet.
 local function challenge(node, host)
     local status, text = node.status(), tostring(now())
-    if is_local(host) or not capabilities.has(status, "cluster_proof") then return end
+    if is_local(host) then return end
     local crypto = require "usher.crypto"
     return ("%s/page/proof/%s"):format(node.config().web.url:gsub("/$", ""), text),
         crypto.hex(crypto.sha256(status.cluster .. ":" .. text))

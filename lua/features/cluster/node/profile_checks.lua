@@ -103,7 +103,7 @@ function M.profiles(view)
     end
     if #rows == 0 then
         rows[#rows + 1] = row("profile", "ok", "the same profiles everywhere" .. (in_full == #members and ""
-            or "; some keys are not compared during an upgrade or a rotation of the secret"))
+            or "; some keys are not compared during a rotation of the secret"))
     end
     return table.move(rotations, 1, #rotations, #rows + 1, rows)
 end

@@ -1,5 +1,4 @@
 --- The command `feed`. src/store/feed.h decides what a page has.
-local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 
 return command {
@@ -16,10 +15,8 @@ return command {
     args = { { "cursor", "string", optional = true, means = "cursor", help = "the `cursor` of the last response" } },
     options = { { "limit", "int", help = "the maximum number of changes, from 1 to 1000" } },
     errors = { BADARG = "The cursor is not from this command, `--limit` is out of range, or a transaction is open.",
-        CONFLICT = "A node runs a version before 0.9.0.",
         NOTREADY = "With `--local`, the node has not reached the cursor yet." },
     run = function(tx, req)
-        capabilities.need(tx, "feed", "`feed`")
         local cursor = req.cursor
         if cursor == "" then cursor = nil end
         return tx:feed(cursor, helpers.page_size(req))

@@ -1,6 +1,5 @@
 --- The commands that add, remove and list a venue's own languages.
 local audit = require "features.access.audit"
-local capabilities = require "engine.capabilities"
 local plugin_keys = require "features.plugins.stored"
 local reject = require("base.errors").reject
 local stored = require "features.languages.stored"
@@ -30,7 +29,6 @@ local function store(tx, list, language, record, groups)
 end
 
 local function add(tx, req)
-    capabilities.need(tx, "added_languages", "a language of your own")
     local language, row, groups = tx:compute("features.languages.reading", "compile", req.file)
     if is_shipped(language) then
         reject("CONFLICT", ("Usher ships the language %s"):format(language),
@@ -70,7 +68,7 @@ return {
             .. "this command. Texts that the translation lacks stay in English.",
         args = { { "file", "string", means = "contents", meta = "TEXT", help = "the contents of a gettext PO file" } },
         errors = { BADARG = "The file is malformed, or has a wrong placeholder or plural form.",
-            CONFLICT = "Usher ships this language, or a node runs an older version.",
+            CONFLICT = "Usher ships this language.",
             LIMIT = "20 languages are added already.", TOOBIG = "The file is larger than 4 MiB." },
         run = add,
     },

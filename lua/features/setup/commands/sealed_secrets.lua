@@ -41,7 +41,7 @@ return {
         args = { { "changes", "json", means = "internal", secret = true,
             help = "the old and the new form of each secret" } },
         options = { { "last", "bool", help = "make every node write a full backup to its archive" } },
-        errors = { BADARG = "A change is malformed.", CONFLICT = "A node is older than 0.5.0." },
+        errors = { BADARG = "A change is malformed." },
         run = reseal_step,
         again = function(tx) return { resealed_at = tx:get(RESEALED) } end,
     },

@@ -134,7 +134,7 @@ describe("a watched venue", function()
     end)
 
     it("tells of any finding of doctor, such as a plugin's own", function()
-        venue:install("crm", [[return plugin { name = "crm", usher = "0.4",
+        venue:install("crm", [[return plugin { name = "crm",
             checks = { link = function() return "warn", "the CRM is silent", "call its vendor" end } }]])
         assert.same({}, venue:pass(1))
         assert.matches("the CRM is silent.*call its vendor", only(venue:pass(1, 4)))
@@ -282,7 +282,7 @@ describe("a watched venue", function()
 
     it("tells that buyers get no tickets while the plugin that mails them is disabled", function()
         venue:install("post", 'return plugin { name = "post", shop = { sends_mail = true } }')
-        venue:install("also", [[return plugin { name = "also", usher = "0.4",
+        venue:install("also", [[return plugin { name = "also",
             checks = { less = function() return "warn", "this is less urgent", "wait" end } }]])
         c:must(1, "plugin", "disable", "post")
         finally(function() c:must(1, "plugin", "enable", "post") end)

@@ -45,12 +45,12 @@ describe("the restore drill", function()
         for i, reply in ipairs(write_all(c, lookups)) do
             scans[i] = { "scan", reply.tickets[1].code, "--event", "1" }
         end
-        local job = write(c, "enqueue", "remind", "--at", "2999-01-01")
+        local job = write(c, "enqueue", "remind", "--not-before", "2999-01-01")
 
         local mistake = write(c, "remove-event", "1", "--cancel-orders")
         write(c, "jobs", "drop", job.id)
         local late = write(c, "book", "2", "zoe", "A1", "A2")
-        local later_job = write(c, "enqueue", "remind", "--at", "2999-01-01")
+        local later_job = write(c, "enqueue", "remind", "--not-before", "2999-01-01")
         for i = 1, 3 do wait_archived(c, i, later_job.index) end
         stop_and_erase(c)
 
@@ -72,7 +72,7 @@ describe("the restore drill", function()
         for _, reply in ipairs(write_all(c, scans)) do admitted = admitted + reply.admitted end
         assert.equal(1000, admitted)
         assert.equal("paused", write(c, "jobs")[1].state)
-        assert(write(c, "enqueue", "remind", "--at", "2999-01-01").id:sub(1, 20) > later_job.id:sub(1, 20))
+        assert(write(c, "enqueue", "remind", "--not-before", "2999-01-01").id:sub(1, 20) > later_job.id:sub(1, 20))
         assert.are_not.equal("paused", write(c, "jobs", "resume")[1].state)
 
         -- The new cluster writes to the same archive, which can still restore the old one.

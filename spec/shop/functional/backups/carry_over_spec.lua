@@ -101,7 +101,7 @@ describe("carry-over", function()
             scanned = book("2", "g", "A9"), paid = book("2", "h", "A10", "--unpaid"),
             confirmed = run("hold", "2", "i", "A11", "--ttl", "20m").order }
         local spared, repaid = book("1", "j", "A1", "--method", "cash"), book("1", "k", "A2", "--method", "cash")
-        local done_job, spared_before = run("enqueue", "remind", "--at", "2999-01-01").id, view(spared)
+        local done_job, spared_before = run("enqueue", "remind", "--not-before", "2999-01-01").id, view(spared)
         local point = restored.last_index(c)
 
         run("cancel-event", "1")

@@ -9,7 +9,7 @@ local POLICY = [[return policy { price = require("usher.rules").price_zones { de
     codes = { SPRINGTIME = { kind = "voucher", amount = 333, unlimited = true } }, commands = { %s },
     charges = { { text = "Fee", per = "order", price = 150 }, { text = "VAT", percent = 7.7, included = true },
         { text = "City tax", percent = 2, tax = true } } }]]
-local PLUGIN = [[return plugin { name = "loyalty", version = "1.0.0", usher = "0.4",
+local PLUGIN = [[return plugin { name = "loyalty", version = "1.0.0",
     records = { card = {} }, commands = {
     command { name = "new-card", kind = "transaction", access = "operator", summary = "Store a card",
         run = function(tx)

@@ -33,7 +33,7 @@ describe("doctor", function()
 
     it("names the fonts that PDF files lack, once there is a plugin", function()
         assert.is_nil(finding "pdf")
-        plugin_cluster.install(c, "club", 'return plugin { name = "club", usher = "0.5" }')
+        plugin_cluster.install(c, "club", 'return plugin { name = "club" }')
         assert.equal("warn", finding "pdf".status)
         assert.matches("install fonts-noto-cjk on", finding "pdf".advice, 1, true)
         assert.is_nil(finding("pdf", "--no-ping"))

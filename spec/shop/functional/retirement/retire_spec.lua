@@ -8,7 +8,7 @@ local retirement = require "spec.shop.support.retirement"
 
 local PRICES = { currency = "EUR", prices = { default = "35.00" }, fees = { { text = "Fee", amount = "1.50" } },
     taxes = { { text = "VAT", percent = 7, included = true } } }
-local PLUGIN = [[return plugin { name = "cloakroom", version = "1", usher = "0.4",
+local PLUGIN = [[return plugin { name = "cloakroom", version = "1",
     records = { coat = { export = { "peg" }, retire = { order = "order" } }, rota = { retire = { event = "id" } } },
     hooks = { booked = function(tx, order)
         tx:records "coat":put(order.id .. "c", { order = order.id, peg = 7, pin = "SECRET-PIN" })

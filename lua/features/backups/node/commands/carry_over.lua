@@ -6,7 +6,6 @@ local reject = node.require("base.errors").reject
 
 local ChangeList = node.require "features.backups.change_list"
 local archive_parts = node.require "features.backups.node.archive_parts"
-local capabilities = node.require "engine.capabilities"
 local features = node.require "features.backups.carry_over.features"
 local plans = node.require "features.backups.node.plan"
 local conflicts = node.require "features.backups.node.conflicts"
@@ -51,14 +50,6 @@ local function steps(archive, action, items)
         table.move(done, 1, #done, #results + 1, results)
     end
     return results
-end
-
---- Returns whether `carry-step` has an action. It may be that of an older leader, or a policy's copy of an older one.
-local function has_action(action)
-    local response, message, code = usher.call("usher:carry-step",
-        { json.encode { action = action, items = json.list() } })
-    if not response and code ~= "BADARG" then reject(code, message, "run `carry-over` again to continue") end
-    return response ~= nil
 end
 
 local function add_conflict(run, subject, found)
@@ -153,7 +144,7 @@ local function carry_with_holders(run, unit)
     return first_conflict
 end
 
-local function can_take_charts() return features.list("put_chart")[1] ~= nil and has_action "chart" end
+local function can_take_charts() return features.list("put_chart")[1] ~= nil end
 
 --- Moves the events that the operator has chosen to the old cluster's charts. Returns why that has failed, by event.
 ---@param run CarryRun
@@ -210,7 +201,6 @@ end
 --- Lets a retry find what its request has done. One whose order is not carried over must run again.
 ---@param run CarryRun
 local function carry_requests(run)
-    if not (capabilities.has(node.status(), "copied_requests") and has_action "request") then return end
     for _, part in ipairs(slices(run.plan.requests, ITEMS_PER_STEP)) do
         local carried = {}
         for _, request in ipairs(plans.items(run.plan, part)) do
@@ -367,10 +357,8 @@ local function carry_archive(run, req, from)
     carry_orders(run)
     carry_requests(run)
     report_others(run)
-    if capabilities.has(node.status(), "used_twice") and has_action "record_twice" then
-        report_records(run)
-        note_twice(run)
-    end
+    report_records(run)
+    note_twice(run)
     result.erasures = result.erasures + #plan.erasures
     if not (result.conflicts[1] or restored.is_put_back(run.source)) then
         steps(nil, "decide", { predecessor.covering(node, from, plan.archive.index) })
@@ -600,7 +588,7 @@ return command {
     },
     errors = {
         BADARG = "A subject or `--mistake` is invalid, or the archive needs another `backup_key`.",
-        CONFLICT = "A node still runs a version before 0.4.0, or the restored history cannot be identified.",
+        CONFLICT = "The restored history cannot be identified.",
         NOTFOUND = "The archive no longer has the restored point, or this node cannot find it.",
     },
     run = carry_over,

@@ -2,7 +2,6 @@
 --- as transactions, so that their arguments, such as an email address, never enter the replicated log. To protect the
 --- address, error messages must not quote it.
 local node = ...
-local reject = node.require("base.errors").reject
 
 local ERASURES_PER_SCAN = 1000
 local COUNTS = { "orders", "waiting", "values", "jobs", "keys" }
@@ -15,7 +14,7 @@ local POLL_SECONDS, PURGE_TIMEOUT_MS = 0.1, 60000
 local function step(arguments, pace)
     local earlier = {}
     while true do
-        if pace and node.require("node.scripts.cluster_support").has "paced_erasures" then
+        if pace then
             pace.token = math.random(1 << 50)
             arguments.pace = json.encode(pace)
         end
@@ -34,9 +33,6 @@ local function counted_step(totals, arguments)
     local function run(words, work)
         words.dry_run = totals.counted and true
         local result = step(words, { work = work, counted = totals.customers })
-        if totals.counted and not result.found then
-            reject("CONFLICT", "the leader runs a version that cannot count without erasing", "upgrade every node")
-        end
         for _, name in ipairs(COUNTS) do totals[name] = (totals[name] or 0) + (totals.counted and 0 or result[name]) end
         for _, thing in ipairs(result.found or {}) do
             local name = thing:match "%S+"

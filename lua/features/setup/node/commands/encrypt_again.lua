@@ -126,7 +126,7 @@ return {
             { "timeout", "duration", help = "how long to wait for the backup; defaults to 10m" },
         },
         errors = {
-            CONFLICT = "A node is down, is older than 0.5.0 or has another master key, or the backup fails.",
+            CONFLICT = "A node is down or has another master key, or the backup fails.",
             LIMIT = "The backup takes longer than `--timeout`.",
         },
         run = run,
