@@ -56,7 +56,7 @@ local function load_once(c, program, case)
     local loop = node_cpu.loop_seconds(c, leader)
     local status, out, err = process.run({ program, "bench", "--at", c:addresses(), "--clients", clients,
         "--pipeline", pipeline, "--batch", tostring(options.batch), "--seconds", tostring(options.seconds),
-        "--requests", "1000000", "--json", "--keep" }, { seconds = 120 })
+        "--requests", "1000000", "-w", "json", "--keep" }, { seconds = 120 })
     if status ~= 0 then error(out .. err) end
     local own_after, kernel_after = node_cpu.seconds(c)
     local r = json.decode(out)

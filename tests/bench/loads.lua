@@ -32,7 +32,7 @@ function M.usher(name, c, case, seconds)
     local before = M.cpu_seconds(c)
     results.lines_of({ cluster.usher, "bench", "--at", c:addresses(), "--mode", mode, "--clients", tostring(clients),
         "--pipeline", tostring(pipeline), "--batch", tostring(batch or 1), "--seconds", tostring(seconds),
-        "--requests", "3000000", "--json", "--keep" }, function(r)
+        "--requests", "3000000", "-w", "json", "--keep" }, function(r)
         results.record_load(name, r)
         results.record(name .. " cpu us", (M.cpu_seconds(c) - before) * 1e6 / r.requests)
     end)

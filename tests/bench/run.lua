@@ -80,7 +80,7 @@ end
 local function rehearsal_round(c)
     -- Record enough bookings to rehearse, but too few to trigger a snapshot during one of the measurements.
     lines_of({ cluster.usher, "bench", "--at", c:addresses(), "--clients", "8", "--pipeline", "64",
-        "--requests", "150000", "--seconds", "60", "--json", "--keep" }, function() end)
+        "--requests", "150000", "--seconds", "60", "-w", "json", "--keep" }, function() end)
     for i = 1, 2 do
         load_cluster(c, CASES[i], ", used store")
         local stop = rehearse(c)

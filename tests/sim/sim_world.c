@@ -135,7 +135,7 @@ static const char policy_text[] =
     "            { text = 'Ticket fee', price = 55, per = 'ticket', refundable = false } } } },\n"
     "    hooks = { take = function(tx, order)\n"
     "        if order.customer == 'mseason' then return end\n"
-    "        local options = { delay = tx:random(0, 1) * tx:random(2000) }\n"
+    "        local options = { delay = tx:random(0, 1) * tx:random(2000) .. 'ms' }\n"
     "        tx:attempt(tx.enqueue, tx, 'notify', order.id, options)\n"
     "    end } }\n";
 

@@ -34,7 +34,7 @@ local function measure(load, archiving)
     local ok, result = pcall(function()
         local before = cpu_seconds(c)
         local status, out, err = process.run({ cluster.usher, "bench", "--at", c:addresses(), "--clients", load.clients,
-            "--pipeline", load.pipeline, "--seconds", seconds, "--requests", "3000000", "--json", "--keep" },
+            "--pipeline", load.pipeline, "--seconds", seconds, "--requests", "3000000", "-w", "json", "--keep" },
             { seconds = 300 })
         assert(status == 0, out .. err)
         if archiving then wait_archived(c) end

@@ -17,7 +17,7 @@ local seconds, rounds = arg[1] or "4", tonumber(arg[2] or 5)
 
 --- Books seats and returns the result of `usher bench`.
 local function book(c, ...)
-    local status, out, err = process.run({ cluster.usher, "bench", "--at", c:addresses(), "--json", "--keep", ... },
+    local status, out, err = process.run({ cluster.usher, "bench", "--at", c:addresses(), "-w", "json", "--keep", ... },
         { seconds = 120 })
     assert(status == 0, out .. err)
     return json.decode(out)

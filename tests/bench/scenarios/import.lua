@@ -20,7 +20,7 @@ local function measure(c)
     end
     cluster.write(c.dir .. "/bookings.csv", table.concat(lines, "\n"))
     local started = process.now()
-    local status, out, err = c:run("run", "lua/scripts/import-bookings.lua", "@" .. c.dir .. "/bookings.csv")
+    local status, out, err = c:run("run", "--yes", "lua/scripts/import-bookings.lua", "@" .. c.dir .. "/bookings.csv")
     local seconds = process.now() - started
     assert(status == 0 and out:find("imported: " .. count .. ",", 1, true), out .. err)
     print(json.encode { scenario = "import", bookings = count, seconds = math.floor(seconds * 100) / 100 })

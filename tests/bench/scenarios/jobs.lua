@@ -22,7 +22,8 @@ local POLICY = [[return policy { name = "bench", hooks = { take = %s }, commands
     command { name = "fill", kind = "transaction", access = "admin", summary = "Enqueue 1,000 jobs",
         args = { { "name", "string" }, { "delay", "duration" } },
         run = function(tx, req)
-            for _ = 1, 1000 do tx:enqueue(req.name, { order = "7H2K7H2K7H2K7" }, { delay = req.delay }) end
+            local options = { delay = req.delay .. "ms" }
+            for _ = 1, 1000 do tx:enqueue(req.name, { order = "7H2K7H2K7H2K7" }, options) end
             return {}
         end },
 } }]]
@@ -59,7 +60,7 @@ local function book(c, clients, pipeline)
     local function cpu() local own, kernel = node_cpu.seconds(c) return own + kernel end
     local before = cpu()
     local status, out, err = c:run("bench", "--clients", tostring(clients), "--pipeline", tostring(pipeline),
-        "--seconds", "2", "--requests", tostring(math.ceil(400000 * scale)), "--json", "--keep")
+        "--seconds", "2", "--requests", tostring(math.ceil(400000 * scale)), "-w", "json", "--keep")
     assert(status == 0, out .. err)
     local result = json.decode(out)
     assert(result.refused == 0 and result.failed == 0, out)

@@ -32,7 +32,7 @@ end
 --- Books seats in batches of 64 over 8 connections, and returns the result of `usher bench`.
 local function book(c, requests)
     local status, out, err = process.run({ options.new, "bench", "--at", c:addresses(), "--clients", "8", "--batch",
-        "64", "--seconds", "120", "--requests", tostring(requests), "--json", "--keep" }, { seconds = 150 })
+        "64", "--seconds", "120", "--requests", tostring(requests), "-w", "json", "--keep" }, { seconds = 150 })
     assert(status == 0, out .. err)
     return json.decode(out)
 end

@@ -95,7 +95,7 @@ local QUERIES = {
 --- Runs two seconds of bookings and returns their statistics. Meanwhile it calls `step` ten times per second.
 local function load(step)
     local bench = process.start({ cluster.usher, "bench", "--at", c:addresses(), "--clients", "4", "--seconds", "2",
-        "--requests", tostring(ORDERS // 25), "--json", "--keep" }, { out = c.dir .. "/load-" .. others })
+        "--requests", tostring(ORDERS // 25), "-w", "json", "--keep" }, { out = c.dir .. "/load-" .. others })
     local steps = 0
     while not bench:ended() do
         steps = steps + 1

@@ -18,7 +18,8 @@ local _ <close> = setmetatable({}, { __close = function() c:close() end })
 local leader = c.nodes[c:leader()].address
 
 local function book(...)
-    local status, out, err = process.run({ cluster.usher, "bench", "--at", leader, "--json", ... }, { seconds = 300 })
+    local status, out, err = process.run({ cluster.usher, "bench", "--at", leader, "-w", "json", ... },
+        { seconds = 300 })
     assert(status == 0, out .. err)
     return json.decode(out)
 end

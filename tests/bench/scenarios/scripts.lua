@@ -67,8 +67,8 @@ end
 
 local function run(name, event, ...)
     local path = ("%s/%s.lua"):format(c.dir, name)
-    cluster.write(path, 'usher "0.7"\n' .. SCRIPTS[name])
-    local argv = { cluster.usher, "run", "--at", c.nodes[leader].address, ... }
+    cluster.write(path, SCRIPTS[name])
+    local argv = { cluster.usher, "run", "--yes", "--at", c.nodes[leader].address, ... }
     table.move({ path, event }, 1, 2, #argv + 1, argv)
     local status, _, err = process.run(argv, { seconds = 600 })
     assert(status == 0, err)

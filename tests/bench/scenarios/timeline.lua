@@ -82,7 +82,7 @@ local function measure_all(orders)
     measure(orders, "backup", c.dir .. "/backup")
     files.write(c.dir .. "/remind.lua", [[for order in usher.each("orders", { event = arg[1], status = "booked" }) do
         assert(usher.set_order { order.id, metadata = { reminded = true } }) end]])
-    usher("run", c.dir .. "/remind.lua", event)
+    usher("run", "--yes", c.dir .. "/remind.lua", event)
     measure(orders, "timeline", "seat", event, "A10")
     measure(orders, "timeline", "seat", event, "A42")
     measure(orders, "timeline", "order", order)
@@ -92,7 +92,7 @@ local function measure_all(orders)
 end
 
 local function p99_ms()
-    local result = usher("bench", "--json", "--clients", "4", "--requests", "10000", "--seconds", "10")
+    local result = usher("bench", "-w", "json", "--clients", "4", "--requests", "10000", "--seconds", "10")
     return json.decode(result).p99_us / 1000
 end
 

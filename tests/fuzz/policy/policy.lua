@@ -11,16 +11,16 @@ local NUMBERS = { 0, 1, 2, 3, -1, 5, 100, 1000000, 2 ^ 31, 2 ^ 32, 2 ^ 53, math.
 local KEYS = { "event", "customer", "count", "category", "order", "leaves", "score", "orphans", "split", "also", "hold",
     "seats", "metadata", "rules", "verb", "seat", "area", "type", "data", "price", "overbook", "min", "most",
     "singles", "section", "far", "any", "id", "status", "since", "limit", "after", "by", "x", "y", "chart",
-    "attributes", "ruleset", "zone", "currency", "name", "row", "aisles", "areas", "rows", "capacity" }
+    "attributes", "ruleset", "zone", "currency", "name", "row", "aisles", "areas", "rows", "capacity", "ttl" }
 local FIELDS = { "id", "status", "attributes", "ruleset", "currency", "zone", "counts", "name", "section", "label",
     "event", "row", "position", "category", "x", "y", "accessible", "companion", "restricted", "order", "customer",
     "expires_at", "first_held_at", "seats", "lines", "price", "metadata", "policy", "index", "count", "type", "data",
     "capacity", "now", 1, 2, -1, 1e9 }
 local OF_TX = { "raw", "event", "order", "chart", "settings", "rulesets", "count", "random", "orders", "keys", "events",
     "charts", "policy_record", "policy_files", "policy_default", "seats_view", "best", "near", "single", "codes",
-    "with_codes", "attempt", "used", "within", "take", "confirm", "reseat", "swap", "judge", "extend", "finish",
-    "split", "amend", "block", "unblock", "set", "get", "emit", "chart_put", "event_put", "event_set", "event_remove",
-    "order_drop", "forget", "policy_put" }
+    "with_codes", "attempt", "used", "within", "hold", "book", "confirm", "move", "swap", "judge", "extend", "release",
+    "cancel", "split", "amend", "block", "unblock", "set", "get", "emit", "chart_put", "event_put", "event_set",
+    "event_remove", "order_drop", "forget", "policy_put" }
 local OF_EVENTS = { "seat", "area", "nearest", "rows", "areas", "categories", "runs", "table", "sections" }
 local OF_ASK = { "seats", "all", "gains", "leaves", "customer", "event", "size", "order", "verb", "codes", "after" }
 
@@ -95,23 +95,21 @@ local VALID_CALLS = {
     function()
         return "best", { event = pick(events), customer = pick(STRINGS), count = random(0, 5),
             score = pick { value, spoiler, spoiler }, leaves = maybe(some_seats()), order = maybe(pick(orders)),
-            split = chance(2), also = chance(5) and { pick(events) } or nil, hold = maybe(600), orphans = chance(2) }
+            split = chance(2), also = chance(5) and { pick(events) } or nil, hold = maybe "10m", orphans = chance(2) }
     end,
     function()
-        return "take", { customer = pick { "ann", "bob", "cid" }, seats = some_seats(), hold = maybe(600),
+        return pick { "hold", "book" }, { customer = pick { "ann", "bob", "cid" }, seats = some_seats(),
             metadata = value(), rules = not chance(4) and nil }
     end,
     function()
         local places = { area = pick { "FLOOR", "PIT" }, event = pick(events), count = random(0, 5),
             type = maybe "child" }
-        return "take", { customer = pick { "ann", "bob", "cid" }, seats = { places }, hold = maybe(600) }
+        return pick { "hold", "book" }, { customer = pick { "ann", "bob", "cid" }, seats = { places } }
     end,
-    function() return "reseat", pick(orders), some_seats(), chance(4) and { rules = false } or nil end,
+    function() return "move", pick(orders), some_seats(), chance(4) and { rules = false } or nil end,
     function() return "swap", pick(orders), some_seats(), pick(orders), some_seats() end,
     function() return "split", pick(orders), some_seats() end,
-    function()
-        return "finish", pick(orders), pick { "released", "cancelled", "expired" }, maybe(some_seats())
-    end,
+    function() return pick { "release", "cancel" }, pick(orders), maybe(some_seats()) end,
     function() return "confirm", pick(orders), maybe(value()) end,
     function() return "extend", pick(orders), tx.now + random(-1000, 10000000) end,
     function() return "near", pick(seats), random(0, 5), chance(2) and random(0, 10) or value() end,
