@@ -219,8 +219,8 @@
  * the configuration. */
 #define SCRIPT_SLICE_INSTRUCTIONS 50000
 #define SCRIPT_SLICE_NS           (300ull * 1000)
-/* The CPU time of work that cannot pause, such as one pattern match, in a script that declares 0.8.
- * It is less than a tenth of the default election timeout. */
+/* The CPU time of work that cannot pause, such as one pattern match or one __tostring. It is less
+ * than a tenth of the default election timeout. */
 #define SCRIPT_INDIVISIBLE_MS_MAX 40
 /* The maximum size of a node command's response that is built in parts, outside Lua's memory. */
 #define SCRIPT_RESPONSE_BYTES_MAX (64 * 1024 * 1024)

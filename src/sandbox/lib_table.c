@@ -195,12 +195,27 @@ static int sandbox_concat(lua_State *L)
     return slices_run(L, concat_work, &c, sizeof c);
 }
 
+/* ---- Shifting elements cannot pause ---- */
+
+static int call_indivisible(lua_State *L, lua_CFunction f, const char *name)
+{
+    slices_begin_indivisible(L, name);
+    int results = f(L);
+    slices_end_indivisible(L);
+    return results;
+}
+
+static int sandbox_insert(lua_State *L) { return call_indivisible(L, tinsert, "table.insert"); }
+static int sandbox_remove(lua_State *L) { return call_indivisible(L, tremove, "table.remove"); }
+static int sandbox_move(lua_State *L) { return call_indivisible(L, tmove, "table.move"); }
+
 int sandbox_table_lib(lua_State *L)
 {
+    static const luaL_Reg own[] = {
+        { "sort", sandbox_sort },     { "concat", sandbox_concat }, { "insert", sandbox_insert },
+        { "remove", sandbox_remove }, { "move", sandbox_move },     { NULL, NULL },
+    };
     sandbox_own_table_lib(L);
-    lua_pushcfunction(L, sandbox_sort);
-    lua_setfield(L, -2, "sort");
-    lua_pushcfunction(L, sandbox_concat);
-    lua_setfield(L, -2, "concat");
+    luaL_setfuncs(L, own, 0);
     return 1;
 }

@@ -77,6 +77,7 @@ struct sandbox {
         const char *name;  /* What is running, or NULL. It is set only if there is a limit. */
         uint64_t since_ns; /* The CPU time at its first budget check, or 0. */
         const char *over; /* The work with which the current run has exceeded the limit, or NULL. */
+        bool is_exempt;   /* See slices_begin_exempt(). */
     } indivisible;
     bool over;                       /* Whether the current run exceeded its budget. */
     bool no_memory;                  /* Whether the current run hit the memory limit. */

@@ -65,7 +65,7 @@ static void report_busy(struct sandbox *sb, uint64_t now_ns)
 
 static bool is_indivisible_too_long(struct sandbox *sb)
 {
-    if (sb->indivisible.name == NULL) {
+    if (sb->indivisible.name == NULL || sb->indivisible.is_exempt) {
         return false;
     }
     if (sb->indivisible.since_ns == 0) {
@@ -114,7 +114,8 @@ static void arm_hook(struct sandbox *sb, lua_State *L, int quantum)
 {
     sb->quantum_armed = quantum;
     int debugger_events = sb->on_line != NULL ? LUA_MASKCALL | LUA_MASKLINE : 0;
-    lua_sethook(L, budget_hook, LUA_MASKCOUNT | debugger_events, quantum);
+    int returns = sb->indivisible.name != NULL ? lua_gethookmask(L) & LUA_MASKRET : 0;
+    lua_sethook(L, budget_hook, LUA_MASKCOUNT | debugger_events | returns, quantum);
 }
 
 /* It never lengthens the interval: installing a hook restarts its countdown, so a script could
@@ -172,6 +173,18 @@ static void record_high_memory(struct sandbox *sb, lua_State *L)
     }
 }
 
+/* Starts to limit Lua code that has outlasted its time slice in a call from C, such as a __tostring
+ * or the __index that table.concat reads. The hook then also runs at each return, because a count
+ * of instructions can miss the few between two such calls. */
+static void begin_callback(struct sandbox *sb, lua_State *L)
+{
+    if (sb->indivisible.ms_max != 0 && sb->indivisible.name == NULL) {
+        sb->indivisible.name = "a library function with its metamethods";
+        sb->indivisible.since_ns = sb->cpu_now_ns;
+        lua_sethook(L, budget_hook, lua_gethookmask(L) | LUA_MASKRET, sb->quantum_armed);
+    }
+}
+
 /* The hook that Lua calls after a set number of instructions.
  *
  * While the script is within its budget, the hook limits the call depth, and yields when the time
@@ -182,6 +195,10 @@ static void record_high_memory(struct sandbox *sb, lua_State *L)
 static void budget_hook(lua_State *L, lua_Debug *ar)
 {
     struct sandbox *sb = sandbox_of(L);
+    if (ar->event == LUA_HOOKRET) {
+        slices_end_indivisible(L);
+        return;
+    }
     if (ar->event != LUA_HOOKCOUNT) {
         if (sb->on_line != NULL) {
             sb->on_line(L, ar, sb->on_line_arg);
@@ -207,6 +224,8 @@ static void budget_hook(lua_State *L, lua_Debug *ar)
         if (sb->slice_is_used && lua_isyieldable(L)) {
             sb->sliced = true;
             lua_yield(L, 0);
+        } else if (sb->slice_is_used) {
+            begin_callback(sb, L);
         }
         return;
     }
@@ -228,6 +247,7 @@ void sandbox_arm(struct sandbox *sb, lua_State *co, uint64_t budget)
     sb->cpu_start_ns = 0;
     sb->sliced = sb->slice_is_used = sb->is_paused = false;
     sb->indivisible.name = sb->indivisible.over = NULL;
+    sb->indivisible.is_exempt = false;
     sb->over = false;
     sb->no_memory = false;
     sb->where[0] = sb->high_memory_at[0] = 0;
@@ -254,6 +274,10 @@ void sandbox_check(lua_State *L)
         record_overrun_location(sb, L);
         arm_hook(sb, L, 1);
         luaL_error(L, "over budget");
+    }
+    /* Yield right after this function, because a loop may call it again and again. */
+    if (sb->slice_is_used && sb->indivisible.name == NULL && lua_isyieldable(L)) {
+        sandbox_check_soon(sb);
     }
 }
 

@@ -30,13 +30,17 @@ static inline bool slices_pause_is_due(lua_State *L)
 int slices_run(lua_State *L, sandbox_work work, void *state, size_t state_bytes);
 
 /* These two surround work that cannot pause, to which sb->indivisible.ms_max then applies. Only the
- * outermost such work counts. After an error, the budget hook ends it. */
+ * outermost such work counts. After an error, the budget hook ends it. The hook also limits Lua
+ * code that any other function in C calls, so only a loop in C needs them. */
 static inline void slices_begin_indivisible(lua_State *L, const char *name)
 {
     struct sandbox *sb = sandbox_of(L);
     if (sb->indivisible.ms_max != 0 && lua_isyieldable(L)) {
+        if (sb->indivisible.name == NULL) { /* Otherwise a loop of failures would never add up. */
+            sb->indivisible.since_ns = 0;
+        }
         sb->indivisible.name = name;
-        sb->indivisible.since_ns = 0;
+        sb->indivisible.is_exempt = false;
     }
 }
 
@@ -45,7 +49,29 @@ static inline void slices_end_indivisible(lua_State *L)
     struct sandbox *sb = sandbox_of(L);
     if (sb->indivisible.name != NULL && lua_isyieldable(L)) {
         sb->indivisible.name = NULL;
+        sb->indivisible.is_exempt = false;
+        /* A loop could repeat the work hundreds of times before the hook is due. */
+        if (sb->slice_is_used) {
+            sandbox_check_soon(sb);
+        }
     }
+}
+
+/* These two surround work of the host's own that is bounded and that a script cannot divide, such
+ * as loading a built-in module. Pass the result of the first to the second. */
+static inline bool slices_begin_exempt(lua_State *L)
+{
+    struct sandbox *sb = sandbox_of(L);
+    const bool was_exempt = sb->indivisible.is_exempt;
+    sb->indivisible.is_exempt = true;
+    return was_exempt;
+}
+
+static inline void slices_end_exempt(lua_State *L, bool was_exempt)
+{
+    struct sandbox *sb = sandbox_of(L);
+    sb->indivisible.is_exempt = was_exempt;
+    sb->indivisible.since_ns = 0;
 }
 
 #endif

@@ -645,13 +645,6 @@ static int host_guard(lua_State *L)
     return guard_done(L, status, /*context=*/0);
 }
 
-/* host.limit_stalls(is_limited) says whether SCRIPT_INDIVISIBLE_MS_MAX applies to this VM. */
-static int host_limit_stalls(lua_State *L)
-{
-    sandbox_of(L)->indivisible.ms_max = lua_toboolean(L, 1) ? SCRIPT_INDIVISIBLE_MS_MAX : 0;
-    return 0;
-}
-
 int script_push_host(lua_State *L)
 {
     static const luaL_Reg functions[] = {
@@ -665,7 +658,6 @@ int script_push_host(lua_State *L)
         { "exit", host_exit },
         { "now", host_now },
         { "task", host_task },
-        { "limit_stalls", host_limit_stalls },
         { "run_stop", host_run_stop },
         { "token", host_token },
         { "enter_run", host_enter_run },

@@ -21,6 +21,7 @@
 #include "sandbox/lua_codecs.h"
 #include "sandbox/lua_json.h"
 #include "sandbox/lua_time_zone.h"
+#include "sandbox/slices.h"
 #include "script/tasks/await.h"
 #include "script/tasks/task.h"
 
@@ -111,16 +112,10 @@ static int require_builtin(lua_State *L)
 {
     const char *module = luaL_checkstring(L, 1);
     if (lua_getfield(L, lua_upvalueindex(1), module) == LUA_TNIL) {
-        const char *path = luaL_gsub(L, module, ".", "/"), *present = embed_present_name(path);
-        if (present != path) { /* Both names of a moved module give the same instance. */
-            lua_pushvalue(L, lua_upvalueindex(1));
-            lua_pushcclosure(L, require_builtin, 1);
-            luaL_gsub(L, present, "/", ".");
-            lua_call(L, 1, 1);
-        } else {
-            push_builtin(L, path, lua_upvalueindex(1));
-            lua_call(L, 0, 1);
-        }
+        const bool was_exempt = slices_begin_exempt(L);
+        push_builtin(L, luaL_gsub(L, module, ".", "/"), lua_upvalueindex(1));
+        lua_call(L, 0, 1);
+        slices_end_exempt(L, was_exempt);
         if (lua_isnil(L, -1)) { /* A module that returns nothing must run only once too. */
             lua_pushboolean(L, 1);
         }
@@ -313,6 +308,8 @@ struct vm *vm_new(struct scripts *s, enum vm_kind kind, const char *name, struct
     vm->sandbox.random = random_word;
     vm->sandbox.busy = scripts_still_busy;
     vm->sandbox.busy_arg = s;
+    /* The work of built-in commands is bounded by the limits of a request. */
+    vm->sandbox.indivisible.ms_max = kind == VM_SHIPPED ? 0 : SCRIPT_INDIVISIBLE_MS_MAX;
     if (vm_protected(vm, open_runtime, NULL, e) != 0) {
         vm_free(vm);
         return NULL;
