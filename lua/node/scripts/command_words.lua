@@ -6,12 +6,11 @@ local selectors = require "node.scripts.selectors"
 local set_of = require("base.collections").set_of
 local sorted_keys = require("base.collections").sorted_keys
 local text_of = require "base.argument_text"
-local version = require "node.scripts.version"
 
 local M = {}
 
---- A command's name and arguments. `empty_list` is the key of an argument that was an empty list, and so means "all".
----@alias CommandWords { [integer]: string, empty_list: string? }
+--- A command's name and arguments.
+---@alias CommandWords string[]
 
 local COMMON_OPTIONS = request_words.COMMON_OPTIONS
 
@@ -42,9 +41,7 @@ local function flaw(value, argument)
         local is_item = math.type(key) == "integer"
         if is_item and key > 1 and value[key - 1] == nil then return "has a nil in its list" end
         local is_dropped = not is_item and key ~= "n" and value[1] ~= nil
-        if is_dropped and (argument.has_pairs or version.has "whole_lists") then
-            return ("is a list, so it cannot have the key `%s`"):format(key)
-        end
+        if is_dropped then return ("is a list, so it cannot have the key `%s`"):format(key) end
         local problem = (is_item or argument.has_pairs) and type(item) ~= "table" and flaw(item, argument)
         if problem then return "has a value that " .. problem end
     end
@@ -65,10 +62,8 @@ local function repeated_values(value, argument)
     return words
 end
 
---- Before 0.7, `usher.set` takes text as the command line does, so that "4711" becomes a number.
-local function keeps_type(name, argument)
-    return name == "set" and argument.means == "any" and version.has "typed_values"
-end
+--- `usher.set` stores a value with its type, whereas on a command line "4711" becomes a number.
+local function keeps_type(name, argument) return name == "set" and argument.means == "any" end
 
 --- Appends `value`, or each of its items if it is a list.
 local function append_values(list, value, argument)
@@ -147,14 +142,11 @@ local function surplus(name, accepted, arguments, unnamed)
         near and ("did you mean `%s`?"):format(near) or ("see `help %s`"):format(name))
 end
 
---- `false` omits a positional selector, as it omits an option. Before 0.7, it is the text "false".
-local function is_omitted(value, argument)
-    return value == false and argument.selects and version.has "nil_filters"
-end
+local EMPTY_LIST = "%s: `%s` is an empty list; omit the argument to mean all, and skip the call to mean none"
 
-local function note_empty(line, value, argument)
-    local is_empty = type(value) == "table" and next(value) == nil
-    if is_empty and (argument.flag or is_list(value)) then line.empty_list = argument.key end
+--- An empty list leaves no trace in the words, so the command would take it for "all".
+local function is_empty_list(value, argument)
+    return argument.empty_is_all and type(value) == "table" and next(value) == nil
 end
 
 --- Converts a table of positional and named arguments. Raises an error, for its caller's caller, if the table has an
@@ -179,7 +171,7 @@ function M.of_table(name, definition, arguments)
         if left == 0 then break end
         local argument = accepted[i]
         local value, before = given[argument.key], #values
-        if value == false and is_omitted(value, argument) then value, left = nil, left - 1 end
+        if value == false and argument.selects then value, left = nil, left - 1 end -- As for an option.
         if omitted and not argument.flag and (value ~= nil or given[unnamed] ~= nil) then
             local missing = fill_gap(values, omitted)
             if missing and missing.required then return with_values(line, values) end -- The node names it.
@@ -192,7 +184,7 @@ function M.of_table(name, definition, arguments)
             if problem then error(("%s: `%s` %s"):format(name, argument.key, problem), 3) end
             if keeps_type(name, argument) then value = json.encode(value) end
             if argument.has_commas then value = joined(value) end
-            if argument.empty_is_all then note_empty(line, value, argument) end
+            if is_empty_list(value, argument) then error(EMPTY_LIST:format(name, argument.key), 3) end
             if not argument.flag then
                 append_values(values, argument.type == "json" and of_value(value, argument) or value, argument)
             elseif argument.many and type(value) == "table" then
@@ -209,9 +201,10 @@ function M.of_table(name, definition, arguments)
                 if problem then error(("%s: `%s` %s"):format(name, argument.key, problem), 3) end
                 if keeps_type(name, argument) then value = json.encode(value) end
                 if argument.many and argument.type ~= "json" then
-                    if argument.empty_is_all and #values == before then note_empty(line, value, argument) end
+                    if #values == before and given[unnamed + 1] == nil and is_empty_list(value, argument) then
+                        error(EMPTY_LIST:format(name, argument.key), 3)
+                    end
                     append_values(values, value, argument)
-                    if #values > before and line.empty_list == argument.key then line.empty_list = nil end
                 else
                     values[#values + 1] = of_value(argument.has_commas and joined(value) or value, argument)
                 end
@@ -258,7 +251,7 @@ function M.of_list(values, define, is_line)
     if not values.n then
         last = last_index(values)
         local written = selectors.last_position(values)
-        if written > last and version.has "nil_filters" then last = written end
+        if written > last then last = written end
     end
     local is_plain = is_line or name ~= "set"
     while last > 1 and values[last] == nil and not would_begin_list(define(name), values, last - 1) do

@@ -1,9 +1,6 @@
---- Law 22 for lists: no empty list widens a request in silence.
-local cluster = require "spec.support.cluster"
+--- Law 22 for lists: no empty list widens a request.
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
-local terminal = require "spec.support.terminal"
-local uv = require "luv"
 
 --- The lists that do not mean "all" when they are empty, and what they mean instead.
 local NOT_ALL = {
@@ -16,10 +13,10 @@ local NOT_ALL = {
 }
 
 describe("an empty list", function()
-    local c, dir, declared
+    local c, declared
     local count = 0
     setup(function()
-        c, dir, declared = plugin_cluster.new { n = 1 }, cluster.directory(), {}
+        c, declared = plugin_cluster.new { n = 1 }, {}
         c:must(1, "policy", "deploy", "return policy { codes = {}, price = function() return 1000 end }")
         c:must(1, "add-event", "1", "A 1-400", "--currency", "EUR", "--attributes", '{"start":"2099-01-01T20:00Z"}')
         for _, command in ipairs(c:must(1, "commands")) do
@@ -28,10 +25,7 @@ describe("an empty list", function()
             end
         end
     end)
-    teardown(function()
-        c:close()
-        os.execute("rm -rf '" .. dir .. "'")
-    end)
+    teardown(function() c:close() end)
 
     local function new_order(command, ...)
         count = count + 2
@@ -81,53 +75,36 @@ describe("an empty list", function()
         assert.same({}, undecided)
     end)
 
-    it("works with a warning over HTTP and in Lua, and OpenAPI forbids it", function()
+    it("is refused over HTTP, in a batch, in Lua and by OpenAPI, and the request works without it", function()
         local paths = select(2, c.web:get(1, "/openapi.json")).paths
         for _, one in ipairs(declared) do
             local name, key = one.command.name, one.argument.name
-            local response = post("/v1/" .. name, with_list(request_for(name), key, "[]"))
-            local is_object = response[1] == nil -- A list has no room for a warning.
-            if is_object then assert.matches("empty list", response.warnings[1]) end
-            assert.is_nil(post("/v1/" .. name, json.encode(request_for(name))).warnings, name)
-            local batch = ('[{"command":"%s","arguments":%s}]'):format(name, with_list(request_for(name), key, "[]"))
-            assert.equal(is_object, post("/v1/batch", batch)[1].answer.warnings ~= nil, name)
-            cluster.write(dir .. "/empty.lua", ("print(json.encode(assert(usher.call(%q, json.decode %q))))")
-                :format(name, with_list(request_for(name), key, "[]")))
-            local status, out, err = c:run("run", "--again", dir .. "/empty.lua")
-            assert.equal(0, status, err)
-            assert.equal(is_object, out:find "an empty list was read as all" ~= nil, name)
-            assert.matches(("warning: `%s` of %s is an empty list"):format(key, name), err, 1, true)
+            local request, advice = request_for(name), ("`%s` is an empty list; omit the argument"):format(key)
+            local body = with_list(request, key, "[]")
+            local status, problem = c.web:get(1, "/v1/" .. name, "--json", body)
+            assert.same({ 400, "BADARG" }, { status, problem.code }, name)
+            assert.matches(advice, problem.detail, 1, true)
+            local batch = ('[{"command":"%s","arguments":%s}]'):format(name, body)
+            assert.equal("BADARG", post("/v1/batch", batch)[1].problem.code, name)
+            local _, _, err = c:run("console", "-c", ("usher.call(%q, json.decode %q)"):format(name, body))
+            assert.matches("^BADARG ", err)
+            assert.matches(advice, err, 1, true)
+            post("/v1/" .. name, json.encode(request))
             local schema = paths["/v1/" .. name].post.requestBody.content["application/json"].schema
             assert.equal(1, schema.properties[key].minItems)
         end
         assert.is_true(#declared >= 10)
     end)
 
-    it("makes a terminal ask, and only warns in lines that nobody types", function()
-        local function line_for(order) return ('usher.cancel { "%s", json.list {} }'):format(order) end
-        local typed, piped = new_order "book", new_order "book"
-        local state = uv.cwd() .. "/" .. dir
-        local t = terminal.start({ cluster.usher, "console" },
-            { dir = state, env = { XDG_STATE_HOME = state, USHER_ADDR = c:addresses() }, height = 100 })
-        finally(function() t:close() end)
-        for _, step in ipairs { { "n", "booked" }, { "y", "cancelled" } } do
-            t:wait_last(function(last) return last:find "@default>$" end)
-            t:line(line_for(typed))
-            t:wait_last(function(last) return last:find "Send `cancel` anyway" end)
-            t:line(step[1])
-            t:wait_last(function(last) return last:find "@default>$" end)
-            assert.equal(step[2], c:must(1, "order", typed).status)
+    it("cancels nothing, with or without its name, while a list with a seat cancels that", function()
+        local order = new_order "book"
+        for _, list in ipairs { "{}", "json.list {}", "seats = {}" } do
+            local status, _, err = c:run("console", "-c", ('usher.cancel { "%s", %s }'):format(order, list))
+            assert.equal(1, status)
+            assert.matches("^BADARG .*`seats` is an empty list", err)
         end
-        local status, _, err = c:run("console", "-c", 'usher "0.8"', "-c", line_for(piped))
-        assert.equal(0, status, err)
-        assert.matches("warning: `seats` of cancel is an empty list", err, 1, true)
-        assert.equal("cancelled", c:must(1, "order", piped).status)
-    end)
-
-    it("still cancels the whole order, while a list with a seat has no warning", function()
-        local first, second = new_order "book", new_order "book"
-        assert.equal("cancelled", post("/v1/cancel", with_list({ order = first }, "seats", "[]")).status)
-        local partly = post("/v1/cancel", with_list({ order = second }, "seats", ('["A%d"]'):format(count)))
-        assert.same({ "booked" }, { partly.status, partly.warnings })
+        assert.equal(2, #c:must(1, "order", order).seats)
+        local partly = post("/v1/cancel", with_list({ order = order }, "seats", ('["A%d"]'):format(count)))
+        assert.same({ "booked", 1 }, { partly.status, #partly.seats })
     end)
 end)

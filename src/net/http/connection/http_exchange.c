@@ -174,11 +174,7 @@ static void on_service_result(struct request *r, const struct answer *a)
     if (a->code != 0 && x->only_success) {
         respond_failure(x, a);
     } else {
-        struct buf scratch = BUF_INIT;
-        struct answer warned = *a;
-        warned.json = a->code == 0 ? named_arguments_warned(&x->args, a->json, &scratch) : a->json;
-        x->on_result(x, &warned);
-        buf_free(&scratch);
+        x->on_result(x, a);
     }
 }
 

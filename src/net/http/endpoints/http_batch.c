@@ -84,10 +84,7 @@ static void put_part_response(struct batch_part *p, const struct answer *a)
     buf_printf(&p->response, "{\"status\":%d,", status);
     buf_put_str(&p->response, a->code == 0 ? "\"answer\":" : "\"problem\":");
     if (a->code == 0) {
-        struct buf scratch = BUF_INIT;
-        struct span json = named_arguments_warned(&p->args, a->json, &scratch);
-        buf_put(&p->response, json.data, json.len);
-        buf_free(&scratch);
+        buf_put(&p->response, a->json.data, a->json.len);
     } else {
         put_problem(&p->response, status, a->error, a->fields);
     }

@@ -7,8 +7,6 @@
 struct arg_list {
     struct buf bytes, spans;
     size_t count;
-    /* An argument with `empty_is_all` was given as an empty list, which the words cannot show. */
-    bool has_empty_list;
 };
 
 static inline void arg_list_add(struct arg_list *list, struct span arg)
@@ -39,7 +37,6 @@ static inline void arg_list_clear(struct arg_list *list)
     buf_clear(&list->bytes);
     buf_clear(&list->spans);
     list->count = 0;
-    list->has_empty_list = false;
 }
 
 static inline void arg_list_free(struct arg_list *list)

@@ -38,7 +38,6 @@ struct collector {
     struct buf given;              /* An array of `count` elements of struct collected_value. */
     size_t count;
     bool has_option;
-    bool has_empty_list; /* As in struct arg_list. */
     struct error *e;
 };
 
@@ -363,8 +362,13 @@ static int collect_member(struct collector *g, const struct arg_def *def, struct
     for (size_t earlier = g->count;;) {
         value_start = s->p;
         token = json_next(s);
+        if (token == JSON_LIST_END && def->empty_is_all && g->count == earlier) {
+            (void)error_set(g->e, ERR_BADARG,
+                            "`%s` is an empty list; omit the argument to mean all", def->name);
+            error_hint(g->e, "to mean none, send no request");
+            return ERR_BADARG;
+        }
         if (token == JSON_LIST_END) {
-            g->has_empty_list = g->has_empty_list || (def->empty_is_all && g->count == earlier);
             return 0;
         }
         while (value_start < s->p && strchr(" \t\n\r,", *value_start) != NULL) {
@@ -523,7 +527,7 @@ static int collect_query(struct collector *g, struct span query, bool is_added, 
 
 /* ---- The request ----------------------------------------------------------------------------- */
 
-/* Collects a value that the server supplies for a guest. An old copy of a built-in command may lack
+/* Collects a value that the server supplies for a guest. A policy's replacement may lack
  * the argument that its inherited declaration names. */
 static int supply(struct collector *g, const char *name, struct span value)
 {
@@ -579,20 +583,5 @@ int named_arguments_put(const struct command_def *def, const struct named_argume
         rc = supply(&g, g.guest->customer, span_of(given->guest));
     }
     buf_free(&scratch);
-    out->has_empty_list = g.has_empty_list;
     return write_args(&g, rc == 0 ? fill_gaps(&g) : rc, out);
-}
-
-struct span named_arguments_warned(const struct arg_list *args, struct span json,
-                                   struct buf *scratch)
-{
-    if (!args->has_empty_list || json.len == 0 || json.data[0] != '{') {
-        return json;
-    }
-    buf_put_str(scratch,
-                "{\"warnings\":[\"an empty list was read as all; omit the argument to mean "
-                "all, and send no request to mean none\"]");
-    json_put_all_members(scratch, json);
-    buf_put_u8(scratch, '}');
-    return scratch->failed ? json : buf_span(scratch);
 }

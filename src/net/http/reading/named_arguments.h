@@ -32,11 +32,6 @@ struct named_arguments {
  * Arguments that are missing at the end are reported later, by the command parser. */
 int named_arguments_put(const struct command_def *def, const struct named_arguments *given,
                         struct arg_list *out, struct error *e);
-/* Returns the successful response `json` to `args`. If those had an empty list that means "all",
- * the result has the field `warnings`, and is in `scratch`, which must be empty. The caller frees
- * it. */
-struct span named_arguments_warned(const struct arg_list *args, struct span json,
-                                   struct buf *scratch);
 /* Removes the first NAME=VALUE pair from a query that is not empty, and returns the pair. */
 struct span query_next(struct span *query);
 /* Appends `text` with escapes such as %41 decoded. A percent sign without two hexadecimal digits is
