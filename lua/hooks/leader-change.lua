@@ -2,7 +2,6 @@
 ---     scripts = { "lua/hooks/leader-change.lua" }
 --- To post the report to a chat too, allow its host in `outgoing`, and store the URL of an incoming webhook:
 ---     set alerts/url https://chat.example/hooks/7H2K
-usher "0.8"
 local WINDOW_MS, ELECTIONS_MAX = 10 * 60 * 1000, 3
 
 local elections = {} -- The times at which this node has seen a new leader.

@@ -1,7 +1,6 @@
 --- Appends each change of the cluster's members to files/members.jsonl on each node, and warns if the cluster can no
 --- longer survive the loss of a node. To enable it, add it to the profile:
 ---     scripts = { "lua/hooks/member-log.lua" }
-usher "0.8"
 on("member", function(event)
     if event.change == "removed" and event.voters < 3 then
         log.warn(("%s has left, so the failure of one more voter stops the sales"):format(event.address))

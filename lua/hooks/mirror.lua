@@ -7,7 +7,6 @@
 ---
 --- A line with `removed` ends all seats of its event. A line with `missed` or `restored` has no `number`, and tells the
 --- reader to read the feed, because changes are missing. The file contains no customer IDs.
-usher "0.8"
 
 local PIECE_BYTES = 1 << 20 -- The most that `append` takes.
 

@@ -5,7 +5,6 @@
 ---     set report/url https://reports.example/usher
 --- With thousands of events, limit it to those that start within some days before or after now:
 ---     set report/days 7
-usher "0.8"
 local cell = require("usher.csv").cell
 local money = require "usher.money"
 

@@ -4,7 +4,6 @@
 ---     outgoing = { "https://chat.example" },
 --- Then store the webhook's URL: set sales/url https://chat.example/hooks/7H2K
 --- A sale can be missed if the leader fails. For reliable delivery, use Usher's webhooks (docs/connect/http.md).
-usher "0.8"
 local sold = {} -- For each event, the number of sold seats that have not been posted yet.
 
 on("commit", function(entry)

@@ -2,7 +2,6 @@
 --- day thus gets more backups than a quiet one. To enable it, add it to the profile:
 ---     scripts = { "lua/hooks/snapshot-backup.lua" }
 --- Copy the files to another machine, because they are on the same disk as the data.
-usher "0.8"
 on("snapshot", function(event)
     assert(usher.backup { ("snapshot-%012d.usher"):format(event.index), keep = 3 })
 end)

@@ -2,7 +2,6 @@
 --- skips events that already exist, so it can be run again.
 ---
 ---     usher run lua/scripts/create-season.lua @season.csv --chart hall --zone Europe/Berlin --currency EUR
-usher "0.7"
 local script = require "usher.script"
 
 script.repeatable()

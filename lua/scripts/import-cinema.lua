@@ -7,7 +7,6 @@
 --- local times (UTC by default). That argument can also be a date with a UTC offset. The script then shifts all
 --- showtimes by whole days, so that the first showtime is on that date. A third argument is the events' currency, such
 --- as EUR, without which nobody can pay online.
-usher "0.7"
 local time = require "usher.time"
 require("usher.script").repeatable()
 

@@ -2,20 +2,19 @@
 ---     usher run lua/scripts/import-pretix.lua CHART @plan.json [EVENT] [--currency EUR]
 --- If the chart exists, it is used unchanged, so the script can be run again with another EVENT.
 --- docs/concepts/charts.md explains how labels and aisles are derived.
-usher "0.7"
-require("usher.script").repeatable()
-local chart, text, event, currency = arg[1], arg[2], nil, nil
-for i = 3, #arg do
-    if arg[i] == "--currency" then
-        currency = arg[i + 1]
-    elseif i == 3 then
-        event = arg[i]
-    end
-end
-if not chart or not text then
-    print("usage: usher run import-pretix.lua CHART @plan.json [EVENT] [--currency CURRENCY]")
-    exit(2)
-end
+local script = require "usher.script"
+script.repeatable()
+
+local request = script.arguments {
+    summary = "Imports a plan from pretix's seating editor as a chart.",
+    args = {
+        { "chart", "string", help = "the chart's ID" },
+        { "plan", "string", meta = "@plan.json", help = "the plan" },
+        { "event", "string", optional = true, help = "the ID of an event to add" },
+    },
+    options = { { "currency", "string", help = "that event's currency" } },
+}
+local chart, text, event, currency = request.chart, request.plan, request.event, request.currency
 
 local plan, why = json.decode(text)
 if type(plan) ~= "table" then return nil, "the plan is not JSON: " .. tostring(why), "BADARG" end

@@ -2,7 +2,6 @@
 ---     usher run lua/scripts/move-party.lua ORDER ROW       to adjacent seats near the middle of a row
 ---     usher run lua/scripts/move-party.lua ORDER SEAT...   to the given seats, in this order
 --- The move is atomic, and the policy's rules evaluate the new seats.
-usher "0.7"
 require("usher.script").repeatable()
 local id = arg[1]
 if not id or #arg < 2 then

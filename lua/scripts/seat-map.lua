@@ -2,12 +2,12 @@
 ---     usher run lua/scripts/seat-map.lua EVENT [--categories]
 --- `.` is free, `w` free and accessible, `h` held, `X` booked and `#` blocked. A gap is an aisle. With --categories, a
 --- free seat shows the letter of its category.
-usher "0.7"
-local event, by_category = arg[1], arg[2] == "--categories"
-if not event then
-    print("usage: usher run seat-map.lua EVENT [--categories]")
-    exit(2)
-end
+local request = require("usher.script").arguments {
+    summary = "Prints an event's seat map as plain text.",
+    args = { { "event", "string", help = "the event's ID" } },
+    options = { { "categories", "bool", help = "show the category of each free seat" } },
+}
+local event, by_category = request.event, request.categories
 local map, message, code, hint = usher.seats { event, full = true }
 if not map then return nil, message, code, hint end
 

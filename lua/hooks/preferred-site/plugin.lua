@@ -16,7 +16,7 @@ local function steer(ctx)
 end
 
 return plugin {
-    name = "preferred-site", usher = "0.8", summary = "Keeps the leader at a preferred site",
+    name = "preferred-site", summary = "Keeps the leader at a preferred site",
     settings = { nodes = "string", calm = { "duration", default = "1m" }, pause = { "duration", default = "15m" } },
     needs = { cluster = true, commands = { "nodes", "transfer-leader" } },
     on = { leader = wait_again, reachability = wait_again },

@@ -96,7 +96,7 @@ local function add_seller()
     call_plugin("set-seller", { "The Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", zone = zone })
 end
 
-local LINKS_PLUGIN = [[return plugin { name = "demo", version = "1.0", usher = "0.4",
+local LINKS_PLUGIN = [[return plugin { name = "demo", version = "1.0",
     summary = "Links the shop to the demo's mailbox and staff page",
     page = { slots = { list = "links.js", ticket = "links.js" } } }]]
 

@@ -1,6 +1,5 @@
 --- Corrects a tax in all orders of a production. Correct its price list first, so that new sales are right.
----     usher run --review lua/scripts/correct-tax.lua PRODUCTION TAX WRONG RIGHT --reason TEXT [--item ITEM]
-usher "0.7"
+---     usher run lua/scripts/correct-tax.lua PRODUCTION TAX WRONG RIGHT --reason TEXT [--item ITEM]
 local script = require "usher.script"
 script.repeatable() -- A corrected order no longer has the wrong rate.
 

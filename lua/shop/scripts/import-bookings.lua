@@ -3,7 +3,6 @@
 --- what it has imported.
 ---
 ---     usher run lua/scripts/import-bookings.lua @bookings.csv --zone Europe/Berlin
-usher "0.7"
 local script = require "usher.script"
 local tables = require "usher.tables"
 local time = require "usher.time"
@@ -137,10 +136,11 @@ local function options_of(row, event, date)
     if not is_time then reject("`%s`: %s", row.booked_at, booked_at) end
     if booked_at > started then reject("`%s` is in the future", row.booked_at) end
     local name = row.name or row.first_name and row.last_name and row.first_name .. " " .. row.last_name
+    local method = row.method and row.method:lower():gsub("[%s/()]+", "-"):gsub("%-$", "")
+    if method == "comp" then price, method = 0, nil end -- The file has the face value of a free ticket.
     local options = { "--price", price, "--booked-at", booked_at }
-    for option, value in pairs { method = row.method and row.method:lower():gsub("[%s/()]+", "-"):gsub("%-$", ""),
-        email = row.email, reference = row.reference, name = name or row.first_name or row.last_name,
-        phone = row.phone } do
+    for option, value in pairs { method = method, email = row.email, reference = row.reference,
+        name = name or row.first_name or row.last_name, phone = row.phone } do
         options[#options + 1] = ("--%s=%s"):format(option, value)
     end
     return options

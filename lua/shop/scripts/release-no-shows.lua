@@ -1,23 +1,23 @@
 --- Cancels the booked orders of guests who did not arrive, so that the box office can sell their seats:
----     usher run lua/scripts/release-no-shows.lua EVENT [@arrived.csv] [--yes [--sure]]
+---     usher run lua/scripts/release-no-shows.lua EVENT [@arrived.csv] [--sure]
 --- An order is kept whole if any of its tickets was checked in, or if the file lists the order as arrived.
 --- The list has one of two forms:
 ---   - One order at the start of each line. Anything after a space, comma or semicolon is ignored.
 ---   - CSV with a column `order`, such as the staff page's door list. If it also has a column `admitted`, only the
 ---     rows with a number above 0 or a "yes" there have arrived.
---- Without --yes the script only reports what it would do. If it does not understand a line, or if nobody arrived at
---- all, it cancels nothing unless --sure is also given.
-usher "0.7"
-require("usher.script").repeatable()
-local flags, words = {}, {}
-for _, word in ipairs(arg) do
-    if word == "--yes" or word == "--sure" then flags[word] = true else words[#words + 1] = word end
-end
-local event, list, yes, sure = words[1], words[2], flags["--yes"], flags["--sure"]
-if not event or #words > 2 or list and list:find "^%-%-%S+$" then
-    print("usage: usher run release-no-shows.lua EVENT [@arrived.csv] [--yes [--sure]]")
-    exit(2)
-end
+--- If the script does not understand a line, or if nobody arrived at all, it cancels nothing unless --sure is given.
+local script = require "usher.script"
+script.repeatable()
+
+local request = script.arguments {
+    summary = "Cancels the booked orders of guests who did not arrive.",
+    args = {
+        { "event", "string", help = "the event's ID" },
+        { "arrived", "string", optional = true, meta = "@arrived.csv", help = "further orders that have arrived" },
+    },
+    options = { { "sure", "bool", help = "cancel even if a line is not understood, or if nobody has arrived" } },
+}
+local event, list = request.event, request.arrived
 
 -- ---- Reading the list
 
@@ -163,7 +163,7 @@ if #unclear > 0 then
     for i = 1, math.min(#unclear, 10) do print("    " .. unclear[i]) end
     if #unclear > 10 then print("    ...") end
 end
-if yes and not sure and #no_shows > 0 then
+if not request.sure and #no_shows > 0 then
     local doubt = #unclear > 0 and "those lines may be guests who arrived"
         or list and rows == 0 and "the list is empty"
         or came == 0 and ("nobody is known to have arrived at event %s"):format(event)
@@ -187,7 +187,7 @@ local function places_here(order)
     return #places < #order.seats and places or nil, people
 end
 
---- Cancels the seats, unless the guest was checked in while the script was running. Without --yes, it only tries.
+--- Cancels the seats, unless the guest was checked in while the script was running.
 ---@return table|false|nil order The changed order, or false if the guest has arrived, or nil on an error.
 ---@return string? message
 ---@return string? code
@@ -195,9 +195,7 @@ local function cancel(order, places)
     local admissions, message, code = usher.admissions { event = event, order = order.id, linearizable = true }
     if not admissions then return nil, message, code end
     if admissions[1].admitted > 0 then return false end
-    local request = { order = order.id, dry_run = not yes or nil }
-    request.seats = places
-    return usher.cancel(request)
+    return usher.cancel { order = order.id, seats = places or false }
 end
 
 local released, seats, failed = 0, 0, 0
@@ -214,7 +212,6 @@ for _, order in ipairs(no_shows) do
     end
 end
 
-print(("%d orders arrived (%d on the list), %d %s, %d seats %s"):format(came, listed, released,
-    yes and "were released" or "would be released", seats, yes and "are free again" or "would be free"))
-if not yes and released > 0 then print("add --yes to cancel them") end
+print(("%d orders arrived (%d on the list), %d were released, %d seats are free again")
+    :format(came, listed, released, seats))
 exit(failed > 0 and 1 or 0)

@@ -1,7 +1,6 @@
 -- This script releases an event's holds. Replace it with your own code. It shows a preview and asks first:
 --
 --     usher run FOLDER/script.lua EVENT
-usher "0.9"
 local script = require "usher.script"
 
 local request = script.arguments {

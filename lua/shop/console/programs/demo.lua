@@ -8,6 +8,7 @@ local host = require "base.host"
 local native = require "console.native"
 local node_choice = require "console.machine.node_choice"
 local program = require "console.program"
+local run_options = require "console.scripts.options"
 
 local NUMBERS = { "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine" }
 local PORT_STEP, PORT_SETS = 10, 20
@@ -146,7 +147,9 @@ end
 -- ---- The sample venues -----------------------------------------------------------------------
 
 local function run_script(connection, name, args)
-    local status, problem = connection:run_script({ name = name, text = host.source(name), args = args },
+    local script = run_options.attach({ words = { name }, passed = {}, yes = true, again = true },
+        { name = name, text = host.source(name), args = args })
+    local status, problem = connection:run_script(script,
         { on_frame = function(kind, text) if kind ~= "writes" then io.stderr:write(text) end end })
     if status ~= 0 then error(problem or { code = "INTERNAL", message = name .. " has failed" }) end
 end
