@@ -13,9 +13,6 @@ local GROUPS = { "orders", "events", "policy", "values", "cluster", "scripts", "
 local TITLES = { orders = "Orders", events = "Events and charts", policy = "Policies", values = "Key-value store",
     cluster = "Cluster", scripts = "Scripts and webhooks", session = "Session" }
 
-local SUPERSEDED = "Superseded by [`%s`](#%s). This command keeps a name of an older Python reservation console, in "
-    .. "which an event is called a showtime."
-
 local INTRODUCTION = [[
 # Commands
 
@@ -36,8 +33,7 @@ several values is a list, and a flag is `true`.
 The examples assume a cluster on localhost that has a chart `hall` and an event `1`. Replace `7H2K` and `9X3M` with the
 IDs of your own orders.
 
-The core's commands come first, and then those that `usher-core` lacks. A name in parentheses is superseded by the
-command before it.]]
+The core's commands come first, and then those that `usher-core` lacks.]]
 
 -- Markdown table rows cannot be wrapped.
 -- luacheck: push no max line length
@@ -103,6 +99,12 @@ is malformed, with `NOAUTH` or `NOPERM` if the user lacks the access level, and 
 
 local function code_block(text) return "```sh\n" .. text .. "\n```" end
 
+--- Returns the sentence that names the first version of a command, if that is 0.9.0 or later.
+local function since(version)
+    local major, minor = (version or "0.0"):match "^(%d+)%.(%d+)"
+    return (tonumber(major) > 0 or tonumber(minor) >= 9) and (" Since %s."):format(version) or ""
+end
+
 local function kind_of(command)
     if command.kind == "node" then return "Node command" end
     return command.read and markdown.sentence(command.read):sub(1, -2) .. " read" or "Write"
@@ -124,7 +126,6 @@ end
 
 local function argument_row(command, argument)
     local text = markdown.sentence(required(argument.help, ("the help of %s %s"):format(command.name, argument.name)))
-    if argument.superseded then text = ("Superseded by `%s`."):format(argument.superseded) end
     if argument.choices then text = ("%s One of `%s`."):format(text, table.concat(argument.choices, "`, `")) end
     if (argument.default or "") ~= "" then
         local unit = argument.type == "duration" and tonumber(argument.default) and "s" or ""
@@ -162,19 +163,18 @@ local function response_text(expression)
     return "Depending on the request, the response is one of these:\n\n- " .. table.concat(forms, "\n- ")
 end
 
-local function add_command(out, command, successor)
+local function add_command(out, command)
     local function add(block) out[#out + 1] = block end
     local function field(key) return required(command[key], ("the %s of %s"):format(key, command.name)) end
     add("### " .. command.name)
-    add(successor and SUPERSEDED:format(successor, successor))
     field "summary" -- Only `help` shows it.
     add(("`%s`"):format(command.usage))
     local access = ("`%s`"):format(command.access)
     if field "staff_role" ~= "none" and command.access ~= "public" then
         access = ("%s (staff need the role `%s`)"):format(access, command.staff_role)
     end
-    add(("%s. Required access level: %s. %s. Since %s.%s"):format(kind_of(command), access, http_forms(command),
-        field "since",
+    add(("%s. Required access level: %s. %s.%s%s"):format(kind_of(command), access, http_forms(command),
+        since(field "since"),
         command.aliases[1] and (" Also called `%s`."):format(table.concat(command.aliases, "`, `")) or ""))
     add(field "description" .. (command.audience == "pages" and "\n\nThis command exists for Usher's own pages." or ""))
     if command.about_node then
@@ -202,12 +202,9 @@ local function add_form(out, heading, line, form)
     local function add(block) out[#out + 1] = block end
     add("### " .. heading)
     add(("`%s`"):format(line))
-    add(required(form.summary, "the summary of " .. heading) .. (form.since and ". Since " .. form.since or "") .. ".")
+    add(required(form.summary, "the summary of " .. heading) .. "." .. since(form.since))
     add(form.description)
     add(argument_table(usage.shown(form)))
-    for _, option in ipairs(form.options or {}) do
-        add(option.superseded and ("`--%s` is superseded by `%s`."):format(option[1], option.superseded))
-    end
     add(form.example and code_block(form.example) or nil)
 end
 
@@ -219,7 +216,7 @@ local function text()
             command.name .. " needs `since`, and its definition must start with its name (lua/base/source_tree.lua)")
         if command.audience ~= "usher" then table.insert(commands, command) end
     end
-    local sections, superseded = outline(commands, GROUPS)
+    local sections = outline(commands, GROUPS)
     for i, section in ipairs(sections) do
         local title = assert(TITLES[section.group], section.commands[1].name .. " is in an unknown group")
         if section.part ~= "core" then title = ("%s in the %s"):format(title, section.part) end
@@ -228,10 +225,6 @@ local function text()
         for k, command in ipairs(section.commands) do
             links[k] = ("[%s](#%s)"):format(command.name, command.name)
             add_command(entries, command)
-            for _, older in ipairs(superseded[command.name] or {}) do
-                links[k] = ("%s ([%s](#%s))"):format(links[k], older.name, older.name)
-                add_command(entries, older, command.name)
-            end
         end
         index[i] = { title, table.concat(links, ", ") }
     end

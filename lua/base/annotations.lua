@@ -28,7 +28,6 @@ end
 ---@field field AnnotationRow[]
 ---@field param AnnotationRow[]
 ---@field return AnnotationRow[]
----@field superseded? string The successor that the tag `superseded` names.
 
 --- Splits "TYPE rest" after the type. A type may contain spaces inside brackets and after a colon or a comma.
 local function split_type(text)
@@ -56,7 +55,7 @@ local function add_tag(item, tag, rest)
         row = { name = name, type = kind, text = text }
     elseif tag == "class" and not rest:find "^%(partial%)" or tag == "alias" then
         item.kind, item.name, item.type = tag, rest:match "^([^%s:]+):?%s*(.*)$"
-    elseif tag == "type" or tag == "superseded" then
+    elseif tag == "type" then
         item[tag] = rest
     end
     if row then table.insert(item[tag], row) end

@@ -39,7 +39,7 @@ local OF_THE_SHELL = { at = true, config = true, file = true, user = true, ca = 
 local function shell_clash(command)
     for key, option in pairs(command.options or {}) do
         local name = type(key) == "string" and key or option[1]
-        if OF_THE_SHELL[name] and not option.superseded then
+        if OF_THE_SHELL[name] then
             return ("in the shell, `usher` takes --%s for its own: give this option another name"):format(name)
         end
     end

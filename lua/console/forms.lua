@@ -21,7 +21,6 @@ local M = {}
 ---@field expects? string What an error says that the value must be.
 ---@field key? string The field that gets an option's value. The default is its name, with "_" for "-".
 ---@field for_client? boolean The flag is left out of `o.sent`, unless it has a value.
----@field superseded? string Today's form of this option.
 
 ---@class Form The declaration of something that a user can type.
 ---@field name? string

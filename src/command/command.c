@@ -136,7 +136,6 @@ void command_def_free(struct command_def *def)
         mem_free(a->dflt);
         mem_free(a->meta);
         mem_free(a->means);
-        mem_free(a->superseded);
         mem_free(a->runs);
         free_list(a->choices);
     }
@@ -145,7 +144,6 @@ void command_def_free(struct command_def *def)
     mem_free(def->group);
     mem_free(def->in_dry_run);
     mem_free(def->about_node);
-    mem_free(def->superseded);
     mem_free(def->summary);
     mem_free(def->example);
     mem_free(def->since);
@@ -403,9 +401,6 @@ void command_usage(const struct command_def *def, struct buf *out)
     buf_put_str(out, def->name);
     for (size_t i = 0; i < def->args_count; i++) {
         const struct arg_def *a = &def->args[i];
-        if (a->option && a->superseded != NULL) {
-            continue;
-        }
         bool optional = a->option || a->optional || a->dflt != NULL;
         buf_put_str(out, optional ? " [" : " ");
         if (a->option) {
@@ -480,9 +475,6 @@ static void put_arg(struct buf *out, const struct arg_def *a)
     }
     if (a->empty_is_all) {
         json_field_bool(out, "empty_is_all", true);
-    }
-    if (a->superseded != NULL) {
-        json_field_string(out, "superseded", span_of(a->superseded));
     }
     buf_put_u8(out, '}');
 }
@@ -593,7 +585,6 @@ void command_json(const struct command_def *def, struct buf *out)
     put_optional(out, "plugin", def->plugin);
     put_optional(out, "description", def->description);
     put_optional(out, "about_node", def->about_node);
-    put_optional(out, "superseded", def->superseded);
     put_errors(out, def);
     put_guest(out, def);
     if (def->audience != AUDIENCE_PEOPLE) {

@@ -71,9 +71,8 @@ struct arg_def {
     char *runs;
     /* The kind of value (lua/base/argument_kinds.lua), or NULL. It does not affect parsing. */
     char *means;
-    char *superseded; /* For an option that the usage leaves out, today's form. Otherwise NULL. */
-    int type;         /* enum arg_type */
-    char **choices;   /* For ARG_ONE_OF, a NULL-terminated list. */
+    int type;       /* enum arg_type */
+    char **choices; /* For ARG_ONE_OF, a NULL-terminated list. */
     /* The argument may repeat. Allowed for options and for the last positional argument. */
     bool many;
     bool pairs; /* The values are pairs (old seat, new seat), so a seat can appear twice. */
@@ -81,7 +80,7 @@ struct arg_def {
      * ID of a deleted order that has ledger entries. */
     bool or_text;
     bool optional;
-    /* A named empty list counts as omitted, and so means "all". That form is superseded. */
+    /* Omitting the list means "all". An empty list has the same words, so it is an error. */
     bool empty_is_all;
     bool secret;   /* The value is masked wherever requests are shown (command_secret.h). */
     bool personal; /* It is about a person, which also makes it secret. */
@@ -137,7 +136,6 @@ struct command_def {
     char *in_dry_run;
     /* "reports" or "changes" for a built-in command about the node that receives it, or NULL. */
     char *about_node;
-    char *superseded;  /* The name of the command that people should use instead, or NULL. */
     bool secret;       /* Logs mask all of its values (command_secret.h). */
     int audience;      /* enum command_audience */
     bool console_only; /* The command needs a terminal, so OpenAPI omits it. */
@@ -167,11 +165,9 @@ bool command_option_reserved(struct span name);
  * registry_add() returns ERR_BADARG if the definition is invalid. It returns ERR_CONFLICT if the
  * name belongs to a command of the other kind, or if an alias belongs to another command.
  *
- * In the following cases, equal names are not a conflict. Instead, one command gets the name and
- * the other is hidden:
- * - A user's command hides a built-in command that was added after the first release.
- * - A plugin's command hides a built-in command from version 0.3.0 or later.
- * - In every other clash with a plugin's command, the plugin's command is hidden. */
+ * Otherwise equal names are no conflict, so that a new built-in command breaks nobody's code. The
+ * command of a policy or script hides that of a plugin, and both hide a built-in one. Only the
+ * names of the first release's commands are reserved: nothing hides those. */
 struct registry;
 struct registry *registry_new(void);
 void registry_free(struct registry *r);
@@ -180,14 +176,16 @@ int registry_add(struct registry *r, struct command_def *def /* owned on success
 /* Makes `to` hold the commands of `from` and no others. Aborts if memory runs out. */
 void registry_copy(struct registry *to, const struct registry *from);
 void registry_remove_kind(struct registry *r, int kind);
-/* The prefix that selects a built-in command even if another command has taken its name. */
+/* The prefix that selects a built-in command even if another command hides it. It does not bypass
+ * a policy's replacement. */
 #define COMMAND_QUALIFIER "usher:"
 /* Returns the command with this name, alias or qualified name ("usher:NAME"), ignoring case, or
  * NULL. */
 const struct command_def *registry_find(const struct registry *r, struct span name);
-/* Looks up a command by name or alias. Returns the command only if it has the highest priority in
- * name conflicts, and otherwise NULL. User-defined commands have that priority. So do the built-in
- * commands that already existed in version 0.1.0. */
+/* Returns the built-in command with this name or alias, even if it is hidden or replaced, or NULL.
+ * It searches all commands. */
+const struct command_def *registry_built_in(const struct registry *r, struct span name);
+/* Returns the command with this name or alias if nothing can hide it, and otherwise NULL. */
 const struct command_def *registry_owner(const struct registry *r, struct span name);
 /* Returns a counter that increases whenever the definitions change. */
 uint64_t registry_changes(const struct registry *r);
@@ -291,10 +289,8 @@ const struct call_value *call_value(const struct call *c, const char *name);
 /* Returns whether guests may pass the command's argument that is called `name`. Hyphens and
  * underscores are equivalent. */
 bool guest_may_pass(const struct guest_def *guest, struct span name);
-/* Returns true if `since` is a version of Usher that did not yet have `guest` declarations (struct
- * guest_def). A stored policy may contain a copy of a built-in command from such a version. The
- * copy declares nothing about guests, so it inherits the `guest` declaration of the current
- * built-in command. */
+/* Returns whether a policy's replacement that omits `guest` gets the declaration of a built-in
+ * command with this `since`. A later command may have its name by chance, and must not open it. */
 bool guest_declaration_is_inherited(const char *since);
 /* Checks a shop guest's call against the command's `guest` declaration. It does not check who owns
  * the order that the call names. `customer` is the guest's customer ID, or "" to accept any.

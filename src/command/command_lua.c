@@ -84,11 +84,11 @@ static bool has_complete_function(lua_State *L, int t, const char *error_start)
 static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *arg)
 {
     /* Only lua/engine/wrappers.lua reads `since`. */
-    static const char *const keys[] = { "help",         "default", "meta",       "many",
-                                        "pairs",        "or_text", "optional",   "choices",
-                                        "complete",     "secret",  "runs",       "means",
-                                        "personal",     "selects", "superseded", "since",
-                                        "empty_is_all", NULL };
+    static const char *const keys[] = { "help",     "default", "meta",     "many",
+                                        "pairs",    "or_text", "optional", "choices",
+                                        "complete", "secret",  "runs",     "means",
+                                        "personal", "selects", "since",    "empty_is_all",
+                                        NULL };
     char what[ID_BYTES_MAX + 16]; /* The start of each error message. */
     (void)snprintf(what, sizeof what, "%s '%s': ", arg->option ? "option" : "argument", arg->name);
     static const char *const limits[] = { "min", "max", "bounds", NULL };
@@ -119,36 +119,8 @@ static void read_arg(lua_State *L, int t, lua_Integer type_at, struct arg_def *a
         arg->selects = lua_toboolean(L, -1) ? SELECTS_YES : SELECTS_NO;
     }
     lua_pop(L, 1);
-    arg->superseded = declared_text(L, t, "superseded");
-    if (arg->superseded != NULL && !arg->option) {
-        luaL_error(L, "%sonly an option or a whole command can be superseded", what);
-    }
     arg->runs = declared_text(L, t, "runs");
     arg->optional = fields_flag(L, t, "optional") || arg->dflt != NULL || arg->option;
-}
-
-/* A superseded option takes the same values as its successor, so it needs the same protection. */
-static void inherit_from_successors(lua_State *L, struct command_def *def)
-{
-    const struct arg_def *end = def->args + def->args_count;
-    for (struct arg_def *a = def->args; a != end; a++) {
-        if (a->superseded == NULL) {
-            continue;
-        }
-        struct span name = span_of(a->superseded + strspn(a->superseded, "-"));
-        const struct arg_def *next = def->args;
-        while (next != end && (next->superseded != NULL || !option_name_is(name, next->name))) {
-            next++;
-        }
-        if (next == end) {
-            luaL_error(L, "option '%s': its successor '%s' is no current option of the command",
-                       a->name, a->superseded);
-            return;
-        }
-        a->secret = a->secret || next->secret;
-        a->personal = a->personal || next->personal;
-        a->selects = a->selects == SELECTS_UNDECLARED ? next->selects : a->selects;
-    }
 }
 
 /* Reads a list of arguments or options, such as { { "event", "event" }, ... }. */
@@ -224,12 +196,12 @@ static char *text_member_or_default(lua_State *L, const char *name, const char *
  * aliases. */
 static void read_strings(lua_State *L, struct command_def *def)
 {
-    static const char *const keys[] = {
-        "name",       "aliases", "group",        "kind",  "access",     "summary",  "example",
-        "args",       "options", "read",         "run",   "again",      "since",    "description",
-        "response",   "errors",  "console_only", "guest", "staff_role", "audience", "in_dry_run",
-        "about_node", "secret",  "superseded",   NULL
-    };
+    static const char *const keys[] = { "name",         "aliases",     "group",      "kind",
+                                        "access",       "summary",     "example",    "args",
+                                        "options",      "read",        "run",        "again",
+                                        "since",        "description", "response",   "errors",
+                                        "console_only", "guest",       "staff_role", "audience",
+                                        "in_dry_run",   "about_node",  "secret",     NULL };
     def->name = declared_text(L, 1, "name");
     /* `complete` belongs in an argument's table. Check for it before declared_check_keys() does, to
      * give a more helpful message. */
@@ -356,7 +328,6 @@ static int read_protected(lua_State *L)
     if (def->secret && def->since == NULL) {
         return luaL_error(L, "unknown key 'secret': it belongs to an argument");
     }
-    def->superseded = declared_text(L, 1, "superseded");
     def->in_dry_run = declared_text(L, 1, "in_dry_run");
     def->about_node = declared_text(L, 1, "about_node");
     if ((def->in_dry_run != NULL || def->about_node != NULL) &&
@@ -388,7 +359,6 @@ static int read_protected(lua_State *L)
         return luaL_error(L, "'options' must be a table");
     }
     command_mark_secrets(def);
-    inherit_from_successors(L, def);
     /* A command delegates if one of its options makes another command run instead. */
     for (size_t i = 0; i < def->args_count; i++) {
         def->delegates = def->delegates || def->args[i].runs != NULL;

@@ -239,8 +239,7 @@ static const char *nearest_option(struct parse *p, struct span name)
         /* text_nearest() returns NULL if no name in its list is similar enough. Pass it only this
          * option's name, to test whether the option is a candidate. */
         const char *const single_name[] = { a->name, NULL };
-        const char *candidate =
-            a->option && a->superseded == NULL ? text_nearest(name, single_name) : NULL;
+        const char *candidate = a->option ? text_nearest(name, single_name) : NULL;
         if (candidate != NULL &&
             (best == NULL || text_distance(name, span_of(candidate), TEXT_DISTANCE_MAX) <
                                  text_distance(name, span_of(best), TEXT_DISTANCE_MAX))) {

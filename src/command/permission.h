@@ -1,9 +1,8 @@
 /* Decides whether a user may run a command or use an HTTP route.
  *
  * A user's permissions come from either an access level or a staff role. For a user with a staff
- * role, the `access` field holds the lowest level, ACCESS_PUBLIC. Some code checks only `access`,
- * for example on a leader that runs an older version. Such code grants a staff user no more than
- * public access. */
+ * role, the `access` field holds the lowest level, ACCESS_PUBLIC. Code that checks only `access`
+ * thus grants a staff user no more than public access. */
 #ifndef USHER_COMMAND_PERMISSION_H
 #define USHER_COMMAND_PERMISSION_H
 

@@ -15,7 +15,7 @@ local CLASH = "the shell's `usher` takes this option for its own; choose another
 ---@param argument table
 ---@return string?
 function M.problem(command, argument)
-    if argument.option and forms.CLIENT_OPTIONS["--" .. argument.name] and not argument.superseded then return CLASH end
+    if argument.option and forms.CLIENT_OPTIONS["--" .. argument.name] then return CLASH end
     if argument.selects == nil and is_selector(command, argument) then
         return "declare `selects = true` if omitting it widens the command, and otherwise `selects = false`"
     end

@@ -15,7 +15,7 @@ local function argument_of(spec, option, is_in_secret)
     return { name = name, type = kind, option = option, required = not (option or spec.optional or spec.default),
         many = spec.many or false, value = placeholder, choices = choices,
         default = spec.default and tostring(spec.default), complete = spec.complete and true, help = spec.help,
-        means = spec.means, personal = spec.personal, selects = spec.selects, superseded = spec.superseded,
+        means = spec.means, personal = spec.personal, selects = spec.selects,
         empty_is_all = spec.empty_is_all,
         secret = spec.secret or spec.personal or is_in_secret and (not option or name == "after") or nil }
 end
@@ -29,7 +29,7 @@ local function usage_of(name, arguments)
         else
             word = (argument.required and "%s%s" or "[%s%s]"):format(word, dots)
         end
-        words[#words + 1] = not argument.superseded and word or nil
+        words[#words + 1] = word
     end
     return table.concat(words, " ")
 end
@@ -55,11 +55,10 @@ local function definition_of(spec, part)
         args = arguments, since = spec.since, description = spec.description and unwrap(spec.description),
         response = spec.response, errors = spec.errors or {}, console_only = spec.console_only,
         audience = spec.audience, about_node = spec.about_node, read_only = spec.in_dry_run == "run" or nil,
-        staff_role = staff_role_of(spec), part = part, superseded = spec.superseded }
+        staff_role = staff_role_of(spec), part = part }
 end
 
 local globals = setmetatable({}, { __index = _G })
-function globals.usher() end -- A node script declares its version.
 
 local loaded = { ["base.compiled_feature_files"] = { lists = tree.feature_files(), parts = tree.feature_parts() },
     ["base.host"] = { names = function() return tree.names "" end, json = {} } }
@@ -85,7 +84,6 @@ function M.all()
     local list, part = {}, nil
     function globals.command(spec) list[#list + 1] = definition_of(spec, part) end
     local files = tree.names "^features/.*/commands/"
-    files[#files + 1] = "scripts/classic-console"
     for _, name in ipairs(files) do
         part = tree.files[name].part
         assert(loadfile(tree.files[name].path, "t", globals))({ require = globals.require })

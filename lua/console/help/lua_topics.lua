@@ -50,7 +50,7 @@ end
 local function see_also(topics, prefix)
     local names = {}
     for _, topic in ipairs(topics) do
-        names[#names + 1] = topic.name:sub(1, #prefix) == prefix and not topic.superseded and topic.name or nil
+        names[#names + 1] = topic.name:sub(1, #prefix) == prefix and topic.name or nil
     end
     return names[1] and text.wrapped("See also: " .. table.concat(names, ", ")) or ""
 end
@@ -62,14 +62,13 @@ local function add_item(topics, item, name)
     if annotations.INTERNAL[item.name] or annotations.INTERNAL[name] or not description.paragraphs[1] then return end
     local alias = not is_function and variable_of(name) or name:match "^rules%.(.*)"
     topics[#topics + 1] = { name = name, alias = alias, about = table.concat(description.paragraphs, " "),
-        superseded = item.superseded, item = item, page = function()
+        item = item, page = function()
             local blocks = description_blocks(name .. (item.args or ""), description)
             blocks[#blocks + 1] = members_of(item)
             add_options(blocks, topics, item)
             blocks[#blocks + 1] = not is_function and see_also(topics, alias .. (alias == "script" and "." or ":"))
             local example, origin = description.example, nil
-            -- An older form shows the example of its successor.
-            if is_function and not example then example, origin = examples.of(item.superseded or name) end
+            if is_function and not example then example, origin = examples.of(name) end
             return text.page(blocks, example, origin or example and example:find "^[%l_]+ = " and "in a policy" or nil)
         end }
 end

@@ -49,13 +49,13 @@ local IN_JOB = {
 local AS_PLUGIN = {
     plugin = 'return plugin { name = "count", hooks = {\n'
         .. '    booked = function(tx) tx:set("orders", (tx:get "orders" or 0) + 1) end,\n} }',
-    ["tx:call"] = 'return plugin { name = "club", usher = "0.5", needs = { calls = { "members.member_until" } },\n'
+    ["tx:call"] = 'return plugin { name = "club", needs = { calls = { "members.member_until" } },\n'
         .. '    hooks = { booked = function(tx, sold) print(tx:call("members.member_until", sold.customer)) end } }',
-    ["tx:publish"] = 'return plugin { name = "sales", usher = "0.5", publishes = { "sold" },\n'
+    ["tx:publish"] = 'return plugin { name = "sales", publishes = { "sold" },\n'
         .. '    hooks = { booked = function(tx, booked) tx:publish("sold", { id = booked.id }) end } }',
 }
 
-local INSTALL = 'house:install [[return plugin { name = "p", usher = "0.5", %s }]]\n%s'
+local INSTALL = 'house:install [[return plugin { name = "p", %s }]]\n%s'
 
 local IN_SPEC = {
     ["house:install"] = INSTALL:format("records = { notes = {} }", 'house:grants "plugins p"'),

@@ -15,7 +15,6 @@ local RESULTS_MAX = 20
 ---@field summary? string The default is the first sentence of `about`.
 ---@field page? fun(): string Commands have none, because the node describes them.
 ---@field item? Annotation
----@field superseded? string The successor that the tag `superseded` names.
 
 local LISTS = "Sort a list with `--sort COLUMN`, or with `--sort -COLUMN` for the highest first. Select its rows with "
     .. "`--filter`, which takes one column, one of `=`, `!=`, `<`, `<=`, `>`, `>=` and `~` (contains), and one value. "
@@ -95,7 +94,7 @@ end
 
 local function normal(name) return (name:lower():gsub(":", ".")) end
 
---- Returns the help for a name such as `show`, `tx:take`, `Order`, `usher.money`, `hooks` or `web.listen`, or nil.
+--- Returns the help for a name such as `show`, `tx:hold`, `Order`, `usher.money`, `hooks` or `web.listen`, or nil.
 ---@param name string
 ---@return string?
 function M.about(name)
@@ -209,7 +208,7 @@ function M.completions(prefix)
         local name = topic.name:sub(1, #prefix) == prefix and topic.name
             or prefix:find "%." and topic.alias and topic.alias:sub(1, #prefix) == prefix and topic.alias
         -- The members of a topic follow once its name is complete.
-        if name and not topic.superseded and not name:find("[.:]", #prefix + 2) then
+        if name and not name:find("[.:]", #prefix + 2) then
             items[#items + 1] = { text = name, help = text.first_sentence(topic.about) }
         end
     end

@@ -24,7 +24,7 @@ end
 function M.shown(form)
     local list = {}
     for _, argument in ipairs(join(forms.arguments(form.args), forms.arguments(form.options, true))) do
-        list[#list + 1] = argument.help and not argument.superseded and argument or nil
+        list[#list + 1] = argument.help and argument or nil
     end
     return list
 end

@@ -1,8 +1,8 @@
 --- The CSV columns of the built-in commands. The columns are fixed, so that the header does not depend on which fields
 --- the rows have. Programs read columns by position, so add new columns at the end.
 ---
---- A new command needs no entry: its columns are the fields of its response type. LAYOUTS keeps the columns with which
---- the commands up to version 0.4.0 were released. A feature's console.lua can do the same.
+--- A new command needs no entry: its columns are the fields of its response type. LAYOUTS has the commands whose
+--- columns differ from those. A feature's console.lua can do the same.
 local declarations = require "base.console_declarations"
 
 local M = {}
@@ -33,7 +33,6 @@ local PLUGIN_CHANGE = layout("name version revision enabled before already remov
     .. " sha256 index grants origin commit changes", "index")
 local PLUGIN_DETAILS = layout("name version enabled revision author time summary sha256 permissions settings secrets"
     .. " jobs revisions files index data_bytes grants origin commit quota_bytes", "revisions")
-local LOG = layout "index term time user what kind request effects run"
 
 --- The CSV layouts of each command. A layout matches if the response's first row has the field that the layout's `key`
 --- names. The first matching layout is used. A response without rows uses the command's first layout.
@@ -98,9 +97,6 @@ local LAYOUTS = {
     audit = { layout "number time user kind action subject details title starts_at" },
     commands = { layout("name access aliases args example group kind read summary usage description response errors"
         .. " since console_only guest staff_role plugin about_node part read_only") },
-    ["get-showtimes"] = { layout "id free movie reserved theater time" },
-    ["get-state"] = { layout("free reservedSeats showtime index", "showtime") },
-    ["get-raw-logs"] = { LOG },
 }
 for names, shared in pairs {
     ["order hold book best extend confirm release cancel cancel-seat move set-seats give set-order"] = ORDER,

@@ -10,7 +10,7 @@ local SEATS_PER_EVENT, SEATS_PER_ROW = 20000, 100 -- The same as in bench_load.h
 local function settings_of(o)
     local now_us = os.time() * 1000000 + math.floor(native.now_ms() * 1000) % 1000000
     local settings = require("base.collections").copy(o)
-    settings.json, settings.progress = o.json or o.format == "json", native.is_terminal(io.stderr)
+    settings.json, settings.progress = o.format == "json", native.is_terminal(io.stderr)
     settings.run = ("%x"):format(now_us)
     return settings
 end
@@ -89,7 +89,6 @@ return {
         { "seconds", "int", min = 1, max = 3600, default = 5, help = "the duration" },
         { "requests", "int", min = 1, max = 50000000, default = 1000000, help = "the maximum number of requests" },
         { "stages", "bool", help = "also show how long each node spent in each stage of a request" },
-        { "json", "bool", superseded = "-w json" },
         { "keep", "bool", help = "do not remove the events" },
     },
     run = function(o)

@@ -6,32 +6,25 @@ local feature_files = require "base.feature_files"
 ---@field group string
 ---@field commands table[]
 
---- The core comes first, and the commands without a part last. A superseded command is in no section.
+--- The core comes first, and the commands without a part last.
 ---@param definitions table[]
 ---@param groups string[] The order of the groups. Others follow by name.
 ---@return OutlineSection[] sections
----@return table<string, table[]> superseded The superseded commands, by the name of their successor.
 return function(definitions, groups)
     local rank = {}
     for i, group in ipairs(groups) do rank[group] = i end
-    local sections, keys, superseded = {}, {}, {}
+    local sections, keys = {}, {}
     for _, definition in ipairs(definitions) do
         local part, group = feature_files.part_of_command(definition), definition.group or "other"
-        local successor = definition.superseded
-        if successor then
-            superseded[successor] = superseded[successor] or {}
-            table.insert(superseded[successor], definition)
-        else
-            local part_rank = part == "core" and 1 or part and 2 or 3
-            local key = ("%d %s %03d %s"):format(part_rank, part or "", rank[group] or #groups + 1, group)
-            if not sections[key] then
-                sections[key], keys[#keys + 1] = { part = part, group = group, commands = {} }, key
-            end
-            table.insert(sections[key].commands, definition)
+        local part_rank = part == "core" and 1 or part and 2 or 3
+        local key = ("%d %s %03d %s"):format(part_rank, part or "", rank[group] or #groups + 1, group)
+        if not sections[key] then
+            sections[key], keys[#keys + 1] = { part = part, group = group, commands = {} }, key
         end
+        table.insert(sections[key].commands, definition)
     end
     table.sort(keys)
     local sorted = {}
     for i, key in ipairs(keys) do sorted[i] = sections[key] end
-    return sorted, superseded
+    return sorted
 end

@@ -1,7 +1,6 @@
---- The response types for scripts, sessions and batches, and for the classic commands.
+--- The response types for scripts, sessions and batches.
 local declare = require "node.api.declare"
 local section, alias, object = declare.section, declare.alias, declare.object
-local INDEX = declare.INDEX
 
 section "Scripts and sessions"
 
@@ -139,8 +138,7 @@ object("Argument", "An argument or option of a command.", {
     { "means?", "string", "Its kind of value, such as `order` or `currency`, if the type does not say that." },
     { "personal?", "boolean", "True if it is declared as personal data." },
     { "selects?", "boolean", "Whether omitting it widens what the command lists or changes, if that is declared." },
-    { "empty_is_all?", "boolean", "True if an empty list still means all, although that form is superseded." },
-    { "superseded?", "string", "The form to use instead of this option." },
+    { "empty_is_all?", "boolean", "True if omitting the list means all, so that an empty one is an error." },
 })
 
 object("Completions", "The Tab completions for a partly typed console line.", {
@@ -167,36 +165,4 @@ object("BatchAnswer", "The result of one request of a batch.", {
     { "status", "integer", "The HTTP status that the request would have had alone." },
     { "answer?", "any", "The command's response, if it succeeded." },
     { "problem?", "Problem", "The error, if it failed." },
-})
-
-section "Classic commands"
-
-object("Showtime", "An event, as `get-showtimes` lists it.", {
-    { "id", "string", "The event's ID." },
-    { "movie?", "any", "The attribute `title`." },
-    { "time?", "any", "The attribute `time`, or else the local start." },
-    { "theater?", "any", "The attribute `theater`, or else the seating chart." },
-    { "free", "integer", "The number of free seats." },
-    { "reserved", "integer", "The number of held and booked seats." },
-})
-
-object("ShowtimeState", "The taken seats of an event, as `get-state` lists them.", {
-    { "showtime", "string", "The event's ID." },
-    { "reservedSeats", "table<string, SeatStatus>", "The status of each seat that is not free, by label." },
-    { "free", "integer", "The number of free seats." },
-    INDEX,
-})
-
-object("ClassicStatus", "A node's status, as the classic command `get-node-status` returns it.", {
-    { "self", "string", "The node's address." },
-    { "state", "NodeRole", "Its role." },
-    { "leader", "string", "The leader's address." },
-    { "raft_term", "integer", "The current Raft term." },
-    { "commit_idx", "integer", "The index of the newest committed log entry." },
-    { "last_applied", "integer", "The index of the newest applied log entry." },
-    { "log_len", "integer", "The index of the newest entry in the log." },
-    { "uptime", "integer", "The seconds since the node started." },
-    { "version", "string", "The version of Usher." },
-    { "partner_nodes_count", "integer", "The number of other members." },
-    { "partner_node_status_server_*", "integer", "For each other member's address: 2 if it is reachable, else 0." },
 })

@@ -119,7 +119,7 @@ local function add_argument_names(text)
         if definition.name:gsub("-", "_") == name then
             for _, argument in ipairs(definition.args) do
                 local key = argument.name:gsub("-", "_") .. " ="
-                if not argument.superseded then add(key, argument.help or argument.type, false, prefix) end
+                add(key, argument.help or argument.type, false, prefix)
             end
             return prefix
         end

@@ -264,13 +264,11 @@ function RecordSet:each(where, options) end
 ---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
 --- [certain names](../operate/privacy.md#masking) are always masked. A secret `token` is also never stored.
 ---@field personal? boolean From version 0.8.0, whether the value is about a person. It is masked like a secret.
----@field empty_is_all? boolean For built-in commands, an empty list is a superseded way to omit it.
+---@field empty_is_all? boolean Whether omitting the list means all. An empty list is then an error.
 ---@field since? string For an option of a built-in command, the version that adds it. A wrapper's option of the same
 --- name takes its place.
 ---@field selects? boolean From version 0.8.0, whether omitting it widens what the command lists or changes. A script
 --- then [cannot pass nil](../program/lua.md#omit-an-argument). By default, Usher goes by its type and kind.
----@field superseded? string From version 0.8.0, the option to use instead, such as `"--not-before"`. It
---- keeps working, but the usage, `help` and tab completion leave it out.
 ---@field runs? string For an option, the name of another command that runs instead if the option is given.
 ---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON. From version
 --- 0.6.0, an `order` argument with it is the order's ID if only the ledger still has that order.
@@ -308,8 +306,6 @@ function RecordSet:each(where, options) end
 --- tab completion leave out a command for `"pages"`, and one for `"usher"`, which is a step that only other code calls.
 --- No staff role can run such a step, unless it declares `staff_role`.
 ---@field secret? boolean For a built-in command, whether `log` and `monitor` mask all of its values.
----@field superseded? string From version 0.8.0, the name of the command to use instead. This one keeps working, but the
---- lists of `help` and tab completion leave it out.
 ---@field in_dry_run? string For a built-in node command, which a script's dry run skips by default: `"run"` if it only
 --- reads, or the name of a module whose function takes its place.
 ---@field about_node? "reports"|"changes" For a built-in command about the node that receives it. Without `--at`,

@@ -1,6 +1,6 @@
-/* Loads node scripts: the files in the profile's `scripts`, and the built-in ones that every node
- * loads. Each script runs once at startup in its own Lua state. It registers callbacks with on(),
- * every() and check(), and returns the commands that it defines.
+/* Loads node scripts: the files in the profile's `scripts`. Each script runs once at startup in its
+ * own Lua state. It registers callbacks with on(), every() and check(), and returns the commands
+ * that it defines.
  *
  * If a script cannot be read, compiled or run, the node continues without it, and the log and the
  * `scripts` command show the error. reload.c replaces scripts with new versions. */
@@ -24,10 +24,6 @@
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
 
-/* The scripts that every node loads. classic-console provides the commands of an earlier console
- * program, which was written in Python. */
-static const char *const shipped_scripts[] = { "scripts/classic-console" };
-
 /* ---- Reading ------------------------------------------------------------------------------ */
 
 bool script_is_shipped(const char *path) { return embed_find_path(path) != NULL; }
@@ -48,10 +44,6 @@ int script_read(struct env *env, struct script_file *file, struct buf *out, stru
     struct env_file *f;
     uint64_t bytes = 0;
     size_t got = 0;
-    if (file->embedded != NULL) {
-        buf_put(out, file->embedded->text, file->embedded->len);
-        return out->failed ? error_set(e, ERR_NOMEM, "out of memory") : 0;
-    }
     int code = ops->file_open(env, file->path, ENV_READ, &f, e);
     if (code != 0) {
         const struct embed_file *built_in =
@@ -235,6 +227,9 @@ int script_load_step(struct script_load *l, bool whole, struct error *e)
         return 0;
     }
     l->done = true;
+    if (sb->indivisible.over != NULL) {
+        return vm_budget_error(l->vm, e);
+    }
     if (rc == LUA_YIELD || sb->over) {
         return error_set(e, ERR_LIMIT, "%s: %s: exceeded the instruction limit while loading",
                          l->vm->name, sb->where);
@@ -264,17 +259,13 @@ int script_load_begin(struct scripts *s, const struct script_file *file, struct 
 
 struct script_file *script_files_new(const char *const *paths, size_t *count)
 {
-    size_t built_in_count = sizeof shipped_scripts / sizeof *shipped_scripts;
-    size_t path_count = 0;
-    while (paths != NULL && paths[path_count] != NULL) {
-        path_count++;
+    size_t total = 0;
+    while (paths != NULL && paths[total] != NULL) {
+        total++;
     }
-    size_t total = built_in_count + path_count;
     struct script_file *files = mem_zalloc(total * sizeof *files);
     for (size_t i = 0; files != NULL && i < total; i++) {
-        const char *path = i < built_in_count ? shipped_scripts[i] : paths[i - built_in_count];
-        files[i].embedded = i < built_in_count ? embed_find(path) : NULL;
-        files[i].path = mem_strndup(path, strlen(path));
+        files[i].path = mem_strndup(paths[i], strlen(paths[i]));
         if (files[i].path == NULL) {
             script_files_free(files, i);
             files = NULL;
@@ -367,7 +358,7 @@ uint64_t scripts_hash(const struct scripts *s)
 {
     uint64_t hash = 0;
     for (size_t i = 0; i < s->files_count; i++) {
-        if (s->files[i].embedded == NULL && s->files[i].vm != NULL) {
+        if (s->files[i].vm != NULL) {
             hash = hash_mix(hash, s->files[i].text_hash ^ s->files[i].modules_hash);
         }
     }

@@ -7,12 +7,9 @@
 
 #include "script/tasks/script_vm.h"
 
-struct embed_file;
-
 /* A Lua script file that the node runs. `vm` is NULL if the script failed to load. */
 struct script_file {
     char *path;
-    const struct embed_file *embedded; /* The built-in source, or NULL for a file on disk. */
     struct vm *vm;
     uint64_t text_hash; /* A hash of the text that `vm` runs. */
     struct buf modules; /* The bundle of the files that the script requires. */
@@ -20,9 +17,9 @@ struct script_file {
     char error[ERROR_MESSAGE_BYTES];
 };
 
-/* Returns a new array with an entry for each built-in script and then for each of `paths`, or NULL
- * if memory runs out. `paths` is a NULL-terminated list and is optional. No script is loaded yet.
- * This function may run on any thread. */
+/* Returns a new array with an entry for each of `paths`, or NULL if memory runs out. `paths` is a
+ * NULL-terminated list and is optional. No script is loaded yet. This function may run on any
+ * thread. */
 struct script_file *script_files_new(const char *const *paths, size_t *count);
 void script_files_free(struct script_file *files, size_t count);
 /* Loads the profile's script files at startup. It returns an error only if memory runs out, and not
@@ -58,9 +55,8 @@ struct script_load {
 };
 
 /* Reads a script's source into `out`, and its modules into `file`. It blocks, so call it only at
- * startup or on a background thread. A built-in script is copied from the executable. Any other
- * script is read from disk and converted to UTF-8. If the file does not exist on disk, a built-in
- * file with the same path is used, if there is one. */
+ * startup or on a background thread. The script is read from disk and converted to UTF-8. If the
+ * file does not exist on disk, a built-in file with the same path is used, if there is one. */
 int script_read(struct env *env, struct script_file *file, struct buf *out, struct error *e);
 /* Pushes a table that maps the path of each file in `bundle`, a packed set of Lua files, to the
  * file's text. An empty bundle gives an empty table. MAY_RAISE */

@@ -255,12 +255,9 @@ static bool task_exists(const struct scripts *s, uint64_t id)
  * script files are not read. Returns NULL if memory runs out. */
 static struct script_file *copy_script_list(const struct scripts *s, size_t *count)
 {
-    const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths), **next = paths;
-    /* Leave out the built-in scripts, because script_files_new() adds them itself. */
+    const char **paths = mem_zalloc((s->files_count + 1) * sizeof *paths);
     for (size_t i = 0; paths != NULL && i < s->files_count; i++) {
-        if (s->files[i].embedded == NULL) {
-            *next++ = s->files[i].path;
-        }
+        paths[i] = s->files[i].path;
     }
     struct script_file *files = paths != NULL ? script_files_new(paths, count) : NULL;
     mem_free((void *)paths);
@@ -335,14 +332,12 @@ static int push_sources(lua_State *L, const struct reload *r)
 {
     lua_newtable(L);
     for (size_t i = 0; i < r->texts_count; i++) {
-        if (r->files[i].embedded == NULL) {
-            lua_newtable(L);
-            script_set_string(L, "name", r->files[i].path);
-            fields_set_span(L, "text", buf_span(&r->texts[i]));
-            script_push_modules(L, buf_span(&r->files[i].modules));
-            lua_setfield(L, -2, "modules");
-            lua_rawseti(L, -2, luaL_len(L, -2) + 1);
-        }
+        lua_newtable(L);
+        script_set_string(L, "name", r->files[i].path);
+        fields_set_span(L, "text", buf_span(&r->texts[i]));
+        script_push_modules(L, buf_span(&r->files[i].modules));
+        lua_setfield(L, -2, "modules");
+        lua_rawseti(L, -2, luaL_len(L, -2) + 1);
     }
     return 1;
 }

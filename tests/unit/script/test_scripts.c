@@ -140,6 +140,15 @@ static void run_script(struct world *w, const char *text)
     assert_true(sim_run_until(w->sim, 600000, is_done, w));
 }
 
+/* A console line may write at once, whereas a script needs a cluster that records its run. */
+static void run_line(struct world *w, const char *text)
+{
+    w->status = -1;
+    buf_clear(&w->out);
+    assert_non_null(scripts_line(w->session, span_of(text), &events, w));
+    assert_true(sim_run_until(w->sim, 600000, is_done, w));
+}
+
 static bool printed(const struct buf *b, const char *text)
 {
     char all[4096];
@@ -388,18 +397,18 @@ static void test_append_validates_names_and_rotates(void **state)
 {
     (void)state;
     struct world *w = world_new(NULL);
-    run_script(w, "for _, name in ipairs { '../x', 'a/b', '.x', '', ('x'):rep(101), 'a b' } do\n"
-                  "  local ok, why = pcall(append, name, 'x') assert(not ok) print(why) end");
+    run_line(w, "for _, name in ipairs { '../x', 'a/b', '.x', '', ('x'):rep(101), 'a b' } do\n"
+                "  local ok, why = pcall(append, name, 'x') assert(not ok) print(why) end");
     assert_int_equal(w->status, 0);
     assert_true(printed(&w->out, "plain file name"));
-    run_script(w, "for i = 1, 3 do assert(append('f', ('x'):rep(600))) end");
+    run_line(w, "for i = 1, 3 do assert(append('f', ('x'):rep(600))) end");
     assert_int_equal(w->status, 0);
     assert_int_equal(strlen(read_file(w->env, "node/files/f")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.1")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.2")), 600);
     assert_int_equal(strlen(read_file(w->env, "node/files/f.3")), 0);
     sim_fail_at(w->env, SIM_RENAME, APPEND_FILES_KEPT, SIM_FAIL_IO);
-    run_script(w, "print(append('f', ('x'):rep(600)))");
+    run_line(w, "print(append('f', ('x'):rep(600)))");
     assert_true(printed(&w->out, "node/files/f"));
     world_free(w);
 }
@@ -408,7 +417,7 @@ static void test_shipped_script_is_read_whole_or_fails(void **state)
 {
     (void)state;
     struct world *w = world_new(NULL);
-    struct script_file file = { .path = (char[]){ "scripts/classic-console" } };
+    struct script_file file = { .path = (char[]){ "lua/hooks/mirror.lua" } };
     struct buf text = BUF_INIT;
     int code = ERR_NOMEM;
     for (uint64_t n = 1; code == ERR_NOMEM; n++) {

@@ -93,13 +93,11 @@ function actions.remove(tx, req)
     return removal_response(tx, person.name)
 end
 
---- Returns the option, as it was typed, that says that the name is not an invited person's.
-local function profile_option(req) return req.profile_user and "--profile-user" or req.user and "--user" end
-
 function actions.logout(tx, req)
-    local option = profile_option(req)
-    if option and tx.user.staff_role then deny { code = "NOPERM", message = option .. " needs access `admin`" } end
-    local count = logins.end_all(tx, option and req.name or logins.user_of(named_person(tx, req).name))
+    if req.profile_user and tx.user.staff_role then
+        deny { code = "NOPERM", message = "--profile-user needs access `admin`" }
+    end
+    local count = logins.end_all(tx, req.profile_user and req.name or logins.user_of(named_person(tx, req).name))
     if count > 0 then audit.record(tx, "key", "logged-out", req.name) end
     return { name = req.name, logins = count }
 end
@@ -148,7 +146,6 @@ return {
         },
         options = {
             { "profile-user", "bool", help = "with logout: the name is that of a user in the profile, or key:NAME" },
-            { "user", "bool", superseded = "--profile-user", help = "the same as --profile-user" },
         },
         errors = {
             BADARG = "`logout` or `remove` is used without a name, or `--profile-user` without `logout`.",
@@ -158,8 +155,8 @@ return {
         run = function(tx, req)
             if req.action ~= "list" and not req.name then
                 deny { code = "BADARG", message = "the name is missing", hint = ("people %s ann"):format(req.action) }
-            elseif profile_option(req) and req.action ~= "logout" then
-                deny { code = "BADARG", message = profile_option(req) .. " works only with `people logout`" }
+            elseif req.profile_user and req.action ~= "logout" then
+                deny { code = "BADARG", message = "--profile-user works only with `people logout`" }
             end
             return actions[req.action](tx, req)
         end,

@@ -1,5 +1,4 @@
 --- The command `reload-step`, through which the nodes take part in `scripts reload --cluster` and `scripts clear`.
-local capabilities = require "engine.capabilities"
 local stored = require "features.sessions.stored"
 
 local RESULTS_MAX, TEXT_BYTES_MAX = 64, 512
@@ -11,10 +10,8 @@ local RESULTS_MAX, TEXT_BYTES_MAX = 64, 512
 ---@field cleared? integer The log index up to which a person has cleared the lost commits.
 
 local function run(tx, req)
-    capabilities.need(tx, "cluster_reload", "`scripts reload --cluster`")
     local current = tx:get(stored.reload.key) or { round = 0 }
     if req.cleared then
-        capabilities.need(tx, "cleared_commits", "`scripts clear`")
         current.cleared = req.cleared
         tx:set(stored.reload.key, current)
         return { round = current.round }

@@ -1,6 +1,5 @@
 --- Implements `scripts reload --cluster` and `scripts clear`. The request and the results travel through the log, so
 --- the client needs to reach only one node.
-local capabilities = require "engine.capabilities"
 local stored = require "features.sessions.stored"
 
 local M = { TICK_MS = 500 }
@@ -63,8 +62,6 @@ end
 ---@return table[]? rows, string? message, string? code, string? hint
 function M.run(node, reload_here)
     local status = node.status()
-    local lack = capabilities.lack(status, "cluster_reload", "`scripts reload --cluster`")
-    if lack then return nil, lack, "CONFLICT", "run `scripts reload` on each node" end
     local done, message, code = reload_here()
     if not done then return nil, message, code end
     local begun, why, failure_code = usher.call("usher:reload-step", status.address)
@@ -85,16 +82,13 @@ function M.run(node, reload_here)
     end
 end
 
---- Lets every node forget the commits that its scripts have lost so far, also a node that is down now. During an
---- upgrade from 0.8.0, only this node does.
+--- Lets every node forget the commits that its scripts have lost so far, also a node that is down now.
 ---@param node table
 ---@return true? done, string? message, string? code
 function M.clear(node)
     local status = node.status()
-    if capabilities.has(status, "cleared_commits") then
-        local done, message, code = usher.call("usher:reload-step", { status.address, cleared = status.applied })
-        if not done then return nil, message, code end
-    end
+    local done, message, code = usher.call("usher:reload-step", { status.address, cleared = status.applied })
+    if not done then return nil, message, code end
     node.clear_lost_commits(status.applied)
     return true
 end

@@ -16,7 +16,7 @@ local function reports_until(season, until_ms)
         rows[name], texts[name] = season:read(name, "--from=" .. day_of(season.start - 30 * DAY_MS), "--to=" .. day,
             table.unpack(report, 2))
     end
-    rows.liabilities, texts.liabilities = season:read("liabilities", "--on=" .. day)
+    rows.liabilities, texts.liabilities = season:read("liabilities", "--day=" .. day)
     return rows, texts
 end
 

@@ -83,7 +83,7 @@ object("TaxRow", "One row of the tax report. A `not_recorded` row has no amounts
     { "test_gross?", "money", "The part of `gross` from orders with a payment in test mode." },
     { "test_tax?", "money", "The part of `tax` from orders with a payment in test mode." },
     { "note?", "string", "An explanation of an `unmarked` or `not_recorded` row." },
-    { "comp_base?", "money", "The taxed amount that the superseded method `comp` has settled in the period." },
+    { "comp_base?", "money", "The taxed amount that the method `comp` has settled in the period." },
     { "comp_tax?", "money", "The tax on it." },
 })
 
@@ -160,15 +160,15 @@ object("SalesCurve", "How a production has sold.", {
 -- These keep the parameters with which they were released. Later reports need no entry; see `report_route`.
 local ROUTES = {
     { "GET", "/v1/reports/takings.csv", "getTakingsCsv", summary = "Download the takings for a spreadsheet",
-        media = "text/csv", command = "takings", arguments = "day from to zone by event user method" },
+        media = "text/csv", command = "takings", arguments = "day from to zone by event recorded-by method" },
     { "GET", "/v1/reports/sales.csv", "getSalesCsv", summary = "Download the sales for a spreadsheet",
-        media = "text/csv", command = "sales", arguments = "day from to zone by event user" },
+        media = "text/csv", command = "sales", arguments = "day from to zone by event recorded-by" },
     { "GET", "/v1/reports/tax.csv", "getTaxCsv", summary = "Download the taxes for a spreadsheet",
-        media = "text/csv", command = "tax", arguments = "day from to zone by event user" },
+        media = "text/csv", command = "tax", arguments = "day from to zone by event recorded-by" },
     { "GET", "/v1/reports/journal.csv", "getJournalCsv", summary = "Download the journal for a spreadsheet",
         media = "text/csv", command = "journal", arguments = "day from to zone order" },
     { "GET", "/v1/reports/liabilities.csv", "getLiabilitiesCsv", summary = "Download the liabilities for a spreadsheet",
-        media = "text/csv", command = "liabilities", arguments = "day on zone" },
+        media = "text/csv", command = "liabilities", arguments = "day zone" },
 }
 
 --- Returns the route that downloads a report, unless ROUTES has it or the command is no report. A report is a

@@ -50,7 +50,7 @@ return {
         run = function(_, req)
             local definitions = req.name and json.list { node.command(req.name) } or node.commands()
             for _, definition in ipairs(definitions) do
-                definition.audience, definition.superseded = nil, nil
+                definition.audience = nil
                 definition.part = feature_files.part_of_command(definition)
             end
             return definitions

@@ -82,7 +82,6 @@ local TRANSACTION_OPTIONS = {
 --- left out, unless it can be repeated.
 local function complete_options(command, line, items)
     local function add(argument)
-        if argument.superseded then return end
         if argument.option and (argument.many or not line.options["--" .. argument.name:gsub("_", "-")]) then
             items:add("--" .. argument.name, argument.help)
         end

@@ -14,8 +14,7 @@ local function argument_lines(definition)
         about[#about + 1] = argument.help
         local name_width = width + #"--" -- Leave space for an option's prefix.
         local layout = "  %-" .. name_width .. "s  %-9s %s"
-        lines[#lines + 1] = not argument.superseded and layout:format(name, argument.type, table.concat(about, ": "))
-            or nil
+        lines[#lines + 1] = layout:format(name, argument.type, table.concat(about, ": "))
     end
     return table.concat(lines, "\n")
 end
@@ -61,7 +60,6 @@ end
 --- Returns the full help text of one command.
 local function help_one(definition)
     local parts = { definition.usage, definition.summary }
-    parts[#parts + 1] = definition.superseded and ("It is superseded by `%s`."):format(definition.superseded)
     if #definition.args > 0 then parts[#parts + 1] = argument_lines(definition) end
     if definition.description then parts[#parts + 1] = "\n" .. wrap(definition.description) .. "\n" end
     parts[#parts + 1] = common_options(definition)
@@ -76,8 +74,7 @@ local function help_group(group)
     local lines = {}
     for _, definition in ipairs(node.commands()) do
         if definition.group == group and (definition.audience or "people") == "people" then
-            local successor = definition.superseded and ("Superseded by `%s`"):format(definition.superseded)
-            lines[#lines + 1] = ("%-16s %s"):format(definition.name, successor or definition.summary)
+            lines[#lines + 1] = ("%-16s %s"):format(definition.name, definition.summary)
         end
     end
     return #lines > 0 and table.concat(lines, "\n") or nil

@@ -30,10 +30,8 @@ end
 
 local function liabilities(_, req)
     local zone = request.zone(node, req)
-    node.require("base.days").check_alone(req, "on")
-    local option = req.on and "on" or "day"
-    local start, at = request.bound(option, req[option] or "today", zone)
-    if start > now() then reject("BADARG", ("--%s must not be in the future"):format(option)) end
+    local start, at = request.bound("day", req.day or "today", zone)
+    if start > now() then reject("BADARG", "--day must not be in the future") end
     request.await_ledger()
     local by_currency, currencies = {}, {}
     local function row_for(currency)
@@ -79,8 +77,6 @@ return {
             { "day", "string", selects = true, means = "relative_day", meta = "DAY",
                 help = "the day, such as 2026-05-01, `yesterday` or `today` (the default), "
                 .. "or a time such as '2026-05-01 18:00'" },
-            { "on", "string", selects = true, means = "day", meta = "DAY", superseded = "--day",
-                help = "the same as --day" },
             request.ZONE, request.CSV,
         },
         errors = { BADARG = "The day or the time zone is invalid.", NOTREADY = request.NOTREADY },

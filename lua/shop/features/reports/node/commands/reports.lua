@@ -138,7 +138,7 @@ local function report(kind)
         request.await_ledger()
         for _, name in ipairs(kind.fields or {}) do by[name] = true end
         local query = { report = kind.name, bounds = bounds, by = by,
-            only = { production = req.production, event = req.event, user = req.recorded_by or req.user,
+            only = { production = req.production, event = req.event, user = req.recorded_by,
                 method = req.method } }
         local totals = node.require("features.reports.node.sums")(node, query)
         local all = sorted_rows(kind, totals, groups, zone, days)
@@ -167,8 +167,6 @@ local function options_of(kind, extra)
         { "event", "event", selects = true, help = "only this event, which may have been removed" },
         { "recorded-by", "string", selects = true, means = "user", meta = "NAME",
             help = "only what this user recorded" },
-        { "user", "string", selects = true, means = "user", meta = "NAME",
-            superseded = "--recorded-by", help = "the same as --recorded-by" },
         { "titles", "bool", help = "add the title of each row's production or event, and the event's start" },
         { "totals", "bool", help = "add rows with the totals of each currency and of each group" },
         { "limit", "int", meta = "N", help = "return at most this many rows" },

@@ -17,7 +17,7 @@ const AMOUNTS = [["total", "total"], ["gift_cards", "unspent-cards"], ["refunds_
     ["expired", "expired-cards"]];
 
 /** @param {string} day @returns {Promise<Liabilities[]>} */
-const fetchRows = (day) => runCommand("usher:liabilities", { on: day, zone: venueZone() });
+const fetchRows = (day) => runCommand("usher:liabilities", { day, zone: venueZone() });
 
 /** @param {Liabilities} row */
 function currencySection(row) {
