@@ -268,11 +268,7 @@ local function run_line(connection, line, hooks)
 end
 
 local function run_script(connection, script, hooks)
-    local verb, modules = { "USHER.RUN" }, script.modules or ""
-    -- Older nodes reject USHER.SCRIPT.
-    if script.dry_run or modules ~= "" then
-        verb = { "USHER.SCRIPT", script.dry_run and "dry-run" or "live", modules }
-    end
+    local verb = { "USHER.SCRIPT", script.dry_run and "dry-run" or "live", script.modules or "" }
     connection:open_session()
     if connection.before_sending then connection.before_sending() end
     return run_once(connection, new_request(hooks), program.join(verb, { script.name, script.text }, script.args))

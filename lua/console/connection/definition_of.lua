@@ -1,4 +1,4 @@
---- Fetches the definition of one command. If the node cannot tell, as in version 0.5.0, this program's own commands do.
+--- Fetches the definition of one command. If the node does not answer in time, this program's own commands do.
 local host = require "base.host"
 local program = require "console.program"
 

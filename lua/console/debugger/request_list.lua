@@ -23,7 +23,6 @@ local function parse_time(option, value, now)
     local parse_date = dates.new {}
     local ok, ms = pcall(parse_date, value)
     if ok then
-        -- A node of an older version has no notes.
         local notes = program.try(window.call, "usher:explain-times", json.encode { "usher:policy", "--since", value })
         for _, message in ipairs(notes or {}) do note("note: " .. message) end
         return ms

@@ -16,7 +16,7 @@ local function request_for(connection, words)
 end
 
 --- Returns the file as a JSON string, or true once it has written the file to a pipe. Returns nil if the command itself
---- must be sent, which also serves an older node, and reports a mistake in its own words.
+--- must be sent, which reports a mistake in its own words.
 ---@param printer Printer
 ---@param connection Connection
 ---@param words string[]

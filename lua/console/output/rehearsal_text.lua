@@ -27,7 +27,6 @@ local function rules_of(report)
     return #out > 0 and " (" .. table.concat(out, ", ") .. ")" or ""
 end
 
---- An older node does not report the original amounts.
 local function prices_of(report)
     local before = report.price_before
     return before and (", which would cost %d instead of %d in total (minor units)")
@@ -36,7 +35,7 @@ end
 
 local function is_repriced(example) return example.was == example.now and example.money ~= 0 end
 
---- Returns the first example of each kind, and further ones if those are few. An older node names no kinds.
+--- Returns the first example of each kind, and further ones if those are few.
 local function examples_of(report)
     local examples, is_first, seen, spare = report.examples or {}, {}, {}, EXAMPLES
     for i, example in ipairs(examples) do
@@ -142,8 +141,8 @@ local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
 ---@return boolean? sample_fails
 ---@return table? report
 function M.run(connection, kind, words, is_forced)
-    local function send(...) -- A stream has no time limit.
-        local request = program.join({ "usher:" .. kind, "rehearse" }, words, { ... })
+    local function send() -- A stream has no time limit.
+        local request = program.join({ "usher:" .. kind, "rehearse" }, words, { "--quick" })
         local json, problem
         for _ = 1, ATTEMPTS do
             json, problem = program.try(connection.stream, connection, request, { activity = "rehearsing" })
@@ -151,8 +150,7 @@ function M.run(connection, kind, words, is_forced)
         end
         return json, problem
     end
-    local json, problem = send "--quick"
-    if problem and problem.code == "BADARG" then json, problem = send() end -- An older node lacks the option.
+    local json, problem = send()
     if not json then
         -- The deployment says which permission it lacks.
         if problem.code == "NOPERM" or problem.code == "NOAUTH" then return 0 end

@@ -7,6 +7,7 @@ local guide = require "parser.guide"
 
 local OUTSIDE_ONLY = { usher = true, http = true, mail = true, now = true, time = true, date = true, sleep = true,
     log = true }
+local OF_SCRIPTS = { usher = true, arg = true, on = true, every = true, on_job = true, check = true }
 local INSIDE_SECTIONS = { hooks = true, rules = true, price = true, exports = true, listens = true, migrations = true,
     questions = true, shop = true, grants = true, checks = true, metrics = true, wrappers = true, counter = true }
 
@@ -34,9 +35,18 @@ local function mark_inside(part, visited)
     end)
 end
 
---- A script, whose commands are node commands, starts with a call such as `usher "0.8"`.
+--- Only a script uses these outside a function. Its commands are node commands.
 local function is_script(ast)
-    return ast[1] and ast[1].type == "call" and ast[1].node.type == "getglobal" and ast[1].node[1] == "usher"
+    return guide.eachSourceType(ast, "getglobal", function(node)
+        return OF_SCRIPTS[node[1]] and guide.getParentFunction(node) == ast or nil
+    end)
+end
+
+--- Returns the kind of a command. One that declares none is a node command if its function takes `ctx`.
+local function kind_of(fields)
+    if fields.kind then return fields.kind[1] end
+    local run = fields.run and fields.run.type == "getlocal" and fields.run.node.value or fields.run
+    return run and run.args and run.args[1] and run.args[1][1] == "ctx" and "node" or "transaction"
 end
 
 function OnTransformAst(uri, ast)
@@ -47,7 +57,7 @@ function OnTransformAst(uri, ast)
             inside[#inside + 1] = node
         elseif node.type == "call" then
             local name, fields = constructor_of(node)
-            local kind = name == "command" and (not fields.kind and "transaction" or fields.kind[1])
+            local kind = name == "command" and kind_of(fields)
             if kind == "node" or kind == "transaction" then node.node[1] = kind .. "_command" end
             for key, value in pairs(fields) do
                 local is_section = name == "plugin" and INSIDE_SECTIONS[key]

@@ -7,7 +7,6 @@ local M = {}
 
 ---@class Doubt
 ---@field text string
----@field is_certain? boolean Whether the value is known to be an earlier one. Only that stops a piped write.
 
 local function global_of(e)
     while e and e.kind == "field" do e = e.of end
@@ -33,11 +32,10 @@ end
 ---@param session ConsoleSession
 ---@return Doubt?
 function M.find(session)
-    local found
     for _, name in ipairs(next(session.doubtful) and sorted_keys((variables_of(session))) or {}) do
-        found = found and found.is_certain and found or session.doubtful[name] or found
+        if session.doubtful[name] then return session.doubtful[name] end
     end
-    return found
+    return nil
 end
 
 --- Drops a doubt that the user has dismissed.
@@ -52,15 +50,15 @@ end
 --- Notes that the running statement has failed before it may have set its variables.
 ---@param session ConsoleSession
 function M.failed(session)
-    local function add(name, is_certain)
-        session.doubtful[name] = name ~= "_"
-            and { text = ("the line that was to set `%s` has failed"):format(name), is_certain = is_certain } or nil
+    local function add(name)
+        session.doubtful[name] = name ~= "_" and { text = ("the line that was to set `%s` has failed"):format(name) }
+            or nil
     end
-    for name in pairs((select(2, variables_of(session)))) do add(name, (session.doubtful[name] or {}).is_certain) end
+    for name in pairs((select(2, variables_of(session)))) do add(name) end
     local text = session.running.text
     local names, value = text:match "^%s*([%a_][%w_, ]*)=([^=].*)$"
     if names and load(names .. " = 1", "", "t") and (load("return " .. value, "", "t") or not load(text, "", "t")) then
-        for name in (names:find "^local " and "" or names):gmatch "[%w_]+" do add(name, true) end
+        for name in (names:find "^local " and "" or names):gmatch "[%w_]+" do add(name) end
     end
 end
 

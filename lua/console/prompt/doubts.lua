@@ -51,7 +51,6 @@ end
 ---@field answers? string[] The options that its questions have added, if it has passed the gate.
 ---@field has_returned? boolean Whether it has ended at a `return` inside a statement.
 ---@field has_result? boolean
----@field stops_pipe? boolean It could not be parsed, names no command, or has lost its session.
 ---@field refusal? Problem Why the console has not confirmed its write.
 
 --- Raises a Problem if a write of the running statement is doubtful, unless a person confirms it.
@@ -61,18 +60,11 @@ function M.check_write(session, command)
     if session.scratch then return end -- A copy has `undo`, and a `_` of its own.
     local running, doubts = session.running, {}
     local is_stale = session.has_stale_result and uses_result(session, running.text)
-    if is_stale and not session.editor then
-        program.fail("CONFLICT", ("%s; `%s` was not sent"):format(STALE, command),
-            "keep a result that you need later in a variable")
-    end
     local inherited = variables.find(session)
-    if inherited and inherited.is_certain and not session.editor then
-        program.fail("CONFLICT", ("%s; `%s` was not sent"):format(inherited.text, command), "set the variable again")
-    end
     doubts[1] = is_stale and STALE or nil
     doubts[#doubts + 1] = inherited and inherited.text
     doubts[#doubts + 1] = nil_text(running)
-    if doubts[1] and session:refuses_questions() then
+    if doubts[1] and not session.typed then
         program.fail("CONFLICT", ("%s; `%s` was not sent"):format(table.concat(doubts, ", and "), command),
             "define what the line uses; an argument in quotes is text")
     end
@@ -86,32 +78,19 @@ function M.check_write(session, command)
     if is_stale then session.has_stale_result = false end
 end
 
---- Warns of an empty list that means "all", and lets a person stop its write. Piped lines may rely on that form.
-local function check_empty_list(session, asked)
-    program.note("warning: " .. asked.emptied)
-    if not (asked.writes and session.editor) or session.scratch then return end
-    if not gate.confirm(session.connection, ("Send `%s` anyway?"):format(asked.command)) then
-        program.fail("DENIED", ("canceled; `%s` was not sent"):format(asked.command))
-    end
-end
-
-local function check_asked(session, asked)
-    if asked.writes then M.check_write(session, asked.command) end
-    if asked.emptied then check_empty_list(session, asked) end
-end
-
 --- Answers the node's frame `confirm`.
 ---@param session ConsoleSession
 ---@param text string
 function M.answer(session, text)
     local asked, running = json.decode(text), session.running
+    -- A node of 0.9.0 reports these two, because they are no errors there.
     running.undefined = program.join(running.undefined, asked.undefined)
     running.widened = running.widened or asked.widened
     if asked.rejected then
         running.rejections = running.rejections or {}
         table.insert(running.rejections, ("warning: `%s` was rejected: %s"):format(asked.command, asked.rejected))
     end
-    if asked.writes or asked.emptied then running.refusal = select(2, program.try(check_asked, session, asked)) end
+    if asked.writes then running.refusal = select(2, program.try(M.check_write, session, asked.command)) end
     session.connection:answer(json.encode { confirmed = not running.refusal })
 end
 

@@ -10,12 +10,11 @@ local M = {}
 
 local RESULT_BYTES_MAX = 4 * 1024 * 1024 -- A session's memory is limited.
 
---- Gives `_` the rows as they are shown, so that `$_[1].order` is the first on the screen. A node before 0.9.0 takes
---- the request for a comment, and then empties `_`.
+--- Gives `_` the rows as they are shown, so that `$_[1].order` is the first on the screen.
 local function set_result(session, json)
     local fits = #json <= RESULT_BYTES_MAX
     local function send(text)
-        return session.connection:run_line(("--usher:result %s\n_ = nil"):format(text), {}) == program.DONE
+        return session.connection:run_line("--usher:result " .. text, {}) == program.DONE
     end
     if fits and send(json) then return end
     send "null"

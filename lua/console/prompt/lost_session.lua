@@ -1,5 +1,5 @@
 --- Keeps the console's lines from running in another session than the one for which they were written. A session's
---- variables and its declared version end with its connection, and Lua would read the missing names as nil.
+--- variables end with its connection.
 local doubts = require "console.prompt.doubts"
 local line_help = require "console.prompt.line_help"
 local program = require "console.program"
@@ -36,7 +36,6 @@ end
 function M.check(session)
     if session.scratch or session.connection:sessions() == session.sessions then return end
     if not session.typed and not has_lua_state(session) then return adopt(session) end
-    session.running.stops_pipe = true
     program.fail("CONFLICT", "the connection was lost, and with it the session's Lua state; this line was not run",
         session.typed and "enter it again" or "check what the earlier lines have done before you run the rest")
 end
@@ -56,11 +55,8 @@ function M.renew(session)
     if session.scratch or session.statement ~= "" then return end
     program.try(connection.open_session, connection, true)
     if connection:sessions() == session.sessions then return end
-    local version = session.version
     adopt(session)
     require "console.prompt.startup_file"(session)
-    session.version = version or session.version
-    if version and not session.scratch then session:query(("usher %q"):format(version)) end
 end
 
 return M

@@ -14,7 +14,7 @@ end
 return function(session, statement)
     if not calls_require(statement) or not require("base.shared_libraries").may_be_needed(statement) then return end
     require("features.sharing.libraries").fetch "."
-    local words = { "--usher:modules" } -- To a node before 0.7.0, the line is a comment.
+    local words = { "--usher:modules" }
     for name, text in pairs(native.files(native.read_script_modules("console", statement))) do
         words[#words + 1] = name .. ":" .. crypto.base64(text)
     end

@@ -46,7 +46,7 @@ function M.find(session, line)
     if word and is_users and word.is_guard and not (wants_help or session.scratch) then
         local message = ("`%s` is your own variable or command here, and protects nothing"):format(word.name)
         local hint = ("the console's word is `usher:%s`"):format(word.name)
-        if session:refuses_questions() and not rest:find "%S" and is_variable(session, word.name) then
+        if not session.typed and not rest:find "%S" and is_variable(session, word.name) then
             program.fail("CONFLICT", message, hint)
         end
         program.note(("warning: %s; %s"):format(message, hint))
@@ -116,10 +116,7 @@ function M.run(session, line)
     if help then return session.printer:frame("out", help) or true end
     if not (word and word.run) then return nil end
     if word.begin then word.begin(session) end
-    session.running.stops_pipe = not session.scratch -- The lines after a mistyped `read-only` must not run.
-    local o = M.parse(word, rest)
-    session.running.stops_pipe = nil
-    return word.run(session, o, session.scratch) ~= false
+    return word.run(session, M.parse(word, rest), session.scratch) ~= false
 end
 
 --- Returns a hint for a line that has failed because it is no command here, or nil.

@@ -7,7 +7,7 @@ local way_out = require "base.read_only_advice"
 
 local M = {}
 
---- Tells the open session its mode, unless it has it. Raises a Problem if the node does not confirm it.
+--- Tells the open session its mode, unless it has it. Raises a Problem if that fails.
 ---@param session ConsoleSession
 function M.tell_node(session)
     local number = session.connection:sessions()
@@ -15,15 +15,11 @@ function M.tell_node(session)
     if session.scratch or session.read_only_session == wanted then return end
     if not wanted and session.read_only_session ~= number then return end
     local switch = wanted and "on" or "off"
-    if session.o.read_only then switch = "fixed" end -- A node of version 0.8.0 takes it for "on".
+    if session.o.read_only then switch = "fixed" end
     session.is_telling = true
     local answer, problem = program.try(session.query, session, "--usher:read-only " .. switch)
     session.is_telling = false
     if not answer then error(problem) end
-    if answer ~= "read-only\n" then
-        program.fail("CONFLICT", "this node is too old for a read-only session, so nothing was run",
-            "connect to an upgraded node")
-    end
     session.read_only_session = wanted and session.connection:sessions()
 end
 

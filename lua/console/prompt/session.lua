@@ -7,7 +7,6 @@
 --- The first Ctrl-C cancels the running statement on the node. The second prints what the console is waiting for, and
 --- the third closes the connection. None of this affects the node's other work.
 local backup = require "console.machine.backup_download"
-local behaviours = require "base.behaviours"
 local cluster = require "console.connection.cluster"
 local doubts = require "console.prompt.doubts"
 local gate = require "console.gate"
@@ -51,8 +50,6 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field running RunningStatement The current statement, or else the last one.
 ---@field has_stale_result? boolean Whether a line has failed since `_` got its value.
 ---@field doubtful table<string, Doubt> By the name of the variable.
----@field is_strict? boolean Whether a line has declared version 0.7 or later.
----@field version? string The latest that a line has declared.
 ---@field is_read_only? boolean
 ---@field read_only_session? integer The number of the connection's session that has been made read-only.
 ---@field is_telling? boolean Whether the line that is being sent is the one that does so.
@@ -99,12 +96,6 @@ end
 function Session:knows_commands(needs_current)
     if self.commands_of == self.connection and not needs_current then return true end
     return load_commands(self, true)
-end
-
---- Tells whether the lines come from a pipe or -c, and have declared that what needs a person's answer is refused.
----@return boolean
-function Session:refuses_questions()
-    return not self.typed and behaviours.has(self.version, "pipes_refuse_questions")
 end
 
 -- ---- Running a statement ---------------------------------------------------------------------
@@ -247,16 +238,6 @@ local function is_unknown_command(session, statement)
     return program.try(session.query, session, ("do print(%s ~= nil) end"):format(word)) ~= "true\n"
 end
 
---- Tells whether a statement that the node has rejected is neither Lua nor the words of a command.
-local function is_malformed(session, statement)
-    if session:knows_commands() and line_help.command_of(statement) then
-        return select(3, line_help.words(statement)) or statement:find "\0" ~= nil
-            or not statement:find "^%s*[%w_:-]+%f[%s\0]"
-    end
-    local expression = statement:match "^%s*=(.*)"
-    return not (load("return " .. (expression or statement), "", "t") or load(statement, "", "t"))
-end
-
 --- Returns a better Problem than Lua's for a line that is meant for the shell or for a scratch copy.
 local function wrong_place(session, statement, code)
     local rest = statement:match "^%s*usher%s+(%a[^\n]-)%s*$"
@@ -289,8 +270,6 @@ local function run_on_node(session, statement, hooks, runner)
     if status == program.DONE then line_amounts.say(session, statement) end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
     if not problem or problem.code ~= "BADARG" and problem.code ~= "NOTFOUND" then return status, problem end
-    running.stops_pipe = not session.typed
-        and (is_unknown_command(session, statement) or is_malformed(session, statement))
     local better = wrong_place(session, statement, problem.code)
     if better then return status, better end
     -- The hint is computed again once the cluster's commands are known, because the word may be one of them.
@@ -323,9 +302,8 @@ local function without_output_options(session, line)
         line_lists.runner(session, definition, options.query)
 end
 
---- Asks what a command needs, and returns the line to send. Piped lines before version 0.8 are sent as they are.
+--- Asks what a command needs, and returns the line to send.
 local function past_gate(session, line, hooks)
-    if not (session.typed or session:refuses_questions()) then return line end
     if not session:knows_commands() then
         session.connection:open_session()
         line_help.define(host.json.decode(session.connection:definitions()))
@@ -394,13 +372,13 @@ local function refuse_unevaluated(session, line)
             program.fail("BADARG", ("only a terminal evaluates `%s` in this argument"):format(word.source),
                 "call the command from Lua, as usher.NAME(...), or put the argument in quotes to pass it as text")
         end
-        if session:refuses_questions() then table.insert(session.running.undefined, word.variable) end
+        table.insert(session.running.undefined, word.variable)
     end
 end
 
 --- Replaces arguments such as `$_.order` with the values that they have in the node's session.
 local function with_values(session, line)
-    if session.is_strict and not session.typed then refuse_unevaluated(session, line) end
+    if not session.typed then refuse_unevaluated(session, line) end
     local query = line:find(" $", 1, true) and load_commands(session) and line_help.values_query(line, session.typed)
     if not query then return line end
     local results = host.json.decode(session:query(query))
@@ -541,9 +519,6 @@ function Session:feed(line)
     self.printer.paged_ms = 0
     local statement = self.statement ~= "" and self.statement .. "\n" .. line or line
     local was_scratch = self.scratch
-    local version = statement:match "^%s*usher[%s(]*[\"'](%d+%.%d+)[\"']"
-    self.is_strict = self.is_strict or behaviours.has(version, "strict_pipes")
-    if version and not behaviours.problem(version, "script") then self.version = version end
     self.running = { text = statement, undefined = {} }
     self.printer:forget_command()
     local succeeded = program.status_of(function()
@@ -619,9 +594,9 @@ local function run_commands(session, lines)
     end
 end
 
---- A mistyped `scratch` is an unknown command, and the lines after it were not meant for the cluster.
+--- It stops at the first error, because a later line may rely on the one that has failed.
 local function run_pipe(session)
-    local stops, number = session.o.stop_on_error, 0
+    local number = 0
     while not session.leave do
         local line = io.stdin:read "l"
         if not line then break end
@@ -630,12 +605,8 @@ local function run_pipe(session)
         local succeeded = session:feed((line:gsub("^\u{FEFF}", ""):gsub("\r+$", "")))
         local warning = succeeded and not session.scratch and line_help.forgotten(session.running.text)
         if warning then program.note(("warning: line %d: %s"):format(number, warning)) end
-        stops = stops or session.is_strict
-        local is_scratch = session.running.text:gsub("^%s*usher:", ""):find "^%s*scratch%f[^%w_-]"
-        if not succeeded and not session.leave and (stops or is_scratch or session.running.stops_pipe) then
+        if not succeeded and not session.leave then
             return program.note(("stopped at line %d; no later line was run"):format(number))
-        elseif not succeeded and not session.leave then
-            program.note(("line %d has failed"):format(session.first_line))
         elseif session.running.has_returned then
             return program.note(("returned at line %d; no later line was run"):format(session.first_line))
         end

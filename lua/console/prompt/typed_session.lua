@@ -1,6 +1,5 @@
 --- Runs the blocks that a person types in the console. It asks for missing arguments, keeps the history, and handles
 --- `edit`.
-local behaviours = require "base.behaviours"
 local block_mistakes = require "console.prompt.block_mistakes"
 local blocks = require "console.prompt.blocks"
 local command_test = require "console.prompt.command_test"
@@ -9,14 +8,15 @@ local keys = require "console.editor.keys"
 local line_editor = require "console.editor.line_editor"
 local line_help = require "console.prompt.line_help"
 local lost_session = require "console.prompt.lost_session"
+local lua_source = require "base.lua_source"
 local native = require "console.native"
 local own_lines = require "console.prompt.own_lines"
 local program = require "console.program"
 local shell_habits = require "console.prompt.shell_habits"
 local typed_lines = require "console.prompt.typed_lines"
-local version = require "node.scripts.version"
 
 local CANCELED = "canceled; nothing was done"
+local DEFINING_WORDS = require("base.collections").set_of "function local policy rule rules command"
 
 local function is_blank(text) return not text:find "[^ \t\r\n]" end
 
@@ -143,10 +143,24 @@ local function definition_of(session, editor, name, entered)
     end
 end
 
---- Tells whether a file is a script that `run` would preview, and not console lines with that declaration.
-local function is_previewed_script(path, text)
-    if not behaviours.has(version.declared_in(text), "late_run_options") then return false end
-    return path:find "%.lua$" ~= nil or load((text:gsub("^#[^\n]*", "")), "", "t") ~= nil
+--- Definitions are meant for the session, or for the policy of a scratch copy.
+local function is_definition(statement)
+    local code = lua_source.without_comments(statement.text):gsub("^%s*return%s", "")
+    local word = code:match "^%s*([%w_]*)"
+    return is_blank(code) or DEFINING_WORDS[word] or code:find "^%s*[%w_.]+%s*=%s*function%W"
+end
+
+--- Tells whether a file is a script, which `run` previews. The name or the first line must say so, and the file must
+--- do more than define things. Console lines have commands.
+local function is_script(session, path, text)
+    if text:find "^#!" then return true end
+    if not path:find "%.lua$" then return false end
+    local acts = false
+    for _, statement in ipairs(blocks.split(text, command_test(session.connection))) do
+        if statement.kind == "command" and not load(statement.text, "", "t") then return false end
+        acts = acts or not is_definition(statement)
+    end
+    return acts
 end
 
 --- Handles the line `edit [NAME|FILE]`, and returns the block to run instead. `entered` has the earlier blocks.
@@ -168,7 +182,7 @@ local function edited(session, editor, line, entered)
         keys.discard_burst()
         return ""
     end
-    if is_previewed_script(word, text) then text = line_help.add("usher:run", (word:gsub("^%-", "./-"))) end
+    if is_script(session, word, text) then text = line_help.add("usher:run", (word:gsub("^%-", "./-"))) end
     if text ~= "" then program.say(editor:colored(keys.printable(text))) end
     io.stdout:flush()
     return text

@@ -64,8 +64,6 @@ local function latest_purge()
     return program.amending(function(problem)
         if problem.code == "NOPERM" or problem.code == "NOAUTH" then
             problem.message, problem.hint = "a scratch copy needs the access level admin", nil
-        elseif problem.code == "BADARG" then
-            problem.message, problem.hint = "this node is too old for a scratch copy", "connect to an upgraded node"
         end
     end, window.call, "usher:policy", "download", "purge").purge
 end
@@ -96,9 +94,6 @@ function Link:open(o)
         if in_scratch then table.insert(borrowed, definition) end
     end
     local user = window.call "usher:whoami"
-    if moment and not self.node_commands["earlier-state"] then
-        program.fail("CONFLICT", "this node is too old to open an earlier moment", "connect to an upgraded node")
-    end
     local acting = { name = user.name, access = user.access, roles = user.roles }
     local copy, about_moment
     if moment then copy, about_moment = past.download(acting, moment) else copy = copies.download(acting) end

@@ -19,7 +19,7 @@ local NOT_FOR_SCRIPTS = { help = true, history = true, exit = true, watch = true
 
 local HEADER = [[
 -- Saved from the console. Try it with `usher run --dry-run %s`.
-%s
+
 -- Shows a result and keeps it in `_`, as the console does. A rejection ends the script.
 local function run_step(value, message, code, hint)
     if value == nil and code then error({ message = message, code = code, hint = hint }, 0) end
@@ -80,7 +80,6 @@ local function command_code(script, definition, line)
         local expression, variable = line_values.expression(source, argument, script.typed)
         if expression and (not variable or variable:find "^_%d?$" or script.variables[variable]) then
             local takes_json = argument.type == "json" or argument.type == "string" and not argument.many
-            script.has_lua = script.has_lua or not variable
             has_values = has_values or not takes_json
             parts[#parts + 1] = takes_json and ("as_text(%s)"):format(expression) or expression
         elseif source:find "^@[^@]" and native.file_kind(words[i]:sub(2)) then
@@ -95,7 +94,7 @@ local function command_code(script, definition, line)
     local name, list = words[1]:lower(), table.concat(parts, ", ")
     local field = name:gsub("-", "_")
     if has_values then list = "as_words(" .. list .. ")" end
-    -- With a declared version, `usher.set` would store the typed JSON as text.
+    -- `usher.set` would store the typed JSON as text.
     if name:find "^%a[^_]*$" and lua_source.is_name(field) and field ~= "call" and field ~= "set" then
         return ("run_step(usher.%s(%s))"):format(field, list)
     end
@@ -108,7 +107,6 @@ local function lua_code(script, text)
     local newline = code:find "%-%-[^\n]*$" and "\n" or ""
     local tokens = tokens_of.of(code)
     if not tokens[1] then return code end
-    script.has_lua = true
     if code:find "^usher%s*[\"'(]" then return code end
     if load("return " .. code, "", "t") then return ("run_step(%s%s)"):format(code:gsub(";$", ""), newline) end
     -- At the prompt, a final `return` only shows its values, and a local variable ends with its statement.
@@ -179,8 +177,7 @@ return function(session, path)
         body = ("assert(arg[%d], %s)\n%s"):format(#script.arguments, literal("usage: usher run " .. run), body)
     end
     local keep = (used._1 or used._2 or used._3) and "_, _1, _2, _3 = value, value, _1, _2" or "_ = value"
-    -- Typed Lua has run without the declaration, or has its own.
-    local text = HEADER:format(run, script.has_lua and "" or 'usher "0.9"\n', keep)
+    local text = HEADER:format(run, keep)
     if used.as_words then text = text .. WORDS end
     if used.as_text then text = text .. TEXT end
     if used.left_out then text = text .. LEFT_OUT end

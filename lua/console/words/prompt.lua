@@ -19,7 +19,7 @@ local function leave(session) session.leave = true end
 return {
     { name = "edit", summary = "Open a statement or a file in your editor", -- typed_session.lua runs it.
         description = "A statement then waits at the prompt for Enter. A file runs when you have saved it, "
-            .. 'and a script with `usher "0.8"` as with `run`.',
+            .. "and a `.lua` file that does more than define functions runs as with `run`.",
         args = { { "what", "file", optional = true, meta = "NAME|FILE",
             help = "a function that was typed, or a file. The default is the last block" } } },
 

@@ -16,9 +16,9 @@ local ARGUMENT_TYPES = { bool = "boolean", json = "any", int = "integer", money 
 local HEADER = [[
 ---@meta
 
---- The built-in commands. A script declares the version that it is written for with `usher "0.8"`.
+--- The built-in commands. `usher "0.9"` names the oldest version that may run a script.
 ---@class usher.Functions
----@overload fun(version: "0.4"|"0.5"|"0.6"|"0.7"|"0.8"|"0.9")
+---@overload fun(version: string)
 usher = {}
 ]]
 

@@ -25,10 +25,12 @@ local LONE_KEYWORDS = set_of "nil true false break return do repeat"
 local KEYWORDS = set_of "break do else elseif end false for function goto if local nil not repeat return then true \z
     until while"
 
--- A console before 0.3.0 recognizes an unknown command by this text, so do not reword it.
-local NO_COMMAND = "there is no command"
-
-local function trim(text) return text:match("^.*%S", text:find "%S" or #text + 1) or "" end
+--- A line may have megabytes, for which one pattern match would take too long.
+local function trim(text)
+    local first, last = text:find "%S" or #text + 1, #text
+    while last > first and text:find("^%s", last) do last = last - 1 end
+    return text:sub(first, last)
+end
 
 --- Returns the function that stores a result in `_`, and keeps the last three in `_1` to `_3`.
 ---@param line ConsoleLine
@@ -105,7 +107,7 @@ local function is_variable(line, name) return rawget(line.variables, name) ~= ni
 ---@param line ConsoleLine
 local function reject_word(line, word)
     local nearest = line.nearest_command(word)
-    reject("NOTFOUND", ("%s or variable `%s`"):format(NO_COMMAND, word),
+    reject("NOTFOUND", ("there is no command or variable `%s`"):format(word),
         nearest and ("did you mean `%s`?"):format(nearest) or "`help all` lists the commands")
 end
 
@@ -117,7 +119,7 @@ local function reject_misspelling(line, text, problem)
     if word == text then reject_word(line, word) end
     local nearest = text:find("^%s+[^%s=([.:,+*/<>~%%^]", #word + 1) and line.nearest_command(word)
     if not nearest then return end
-    reject("NOTFOUND", ("%s `%s`"):format(NO_COMMAND, word),
+    reject("NOTFOUND", ("there is no command `%s`"):format(word),
         ("did you mean `%s`? (as Lua: %s)"):format(nearest, problem))
 end
 
@@ -152,10 +154,12 @@ return function(line)
     end
     local switch = line.text:match "^%-%-usher:read%-only (%a+)$"
     if switch then return line.runtime.set_read_only(switch) end
-    local result = line.text:match "^%-%-usher:result ([^\n]+)"
-    if result then return replace_result(line, result) end
+    local result_at = line.text:match "^%-%-usher:result ()"
+    if result_at then
+        local stop = line.text:find("\n", result_at, true) or 0 -- A console of 0.9.0 adds a second line.
+        return replace_result(line, line.text:sub(result_at, stop - 1))
+    end
     local text = trim(line.text)
-    require("node.scripts.version").resume_session()
     if is_command(line, text) then
         return line.runtime.command(remembering(line), table.unpack(command_words(line, text)))
     end

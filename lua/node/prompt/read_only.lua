@@ -65,7 +65,7 @@ local function guard(host)
     later = pipeline.use(host, "read_only", stage)
 end
 
---- Switches the mode, and confirms that to the client, because a node before 0.8.0 takes the request for a comment.
+--- Switches the mode, and confirms that to the client.
 ---@param host table
 ---@param switch string "on", "off", or "fixed" if the client refuses to switch it off.
 function M.set(host, switch)

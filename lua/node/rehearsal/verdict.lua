@@ -13,13 +13,7 @@ function M.failure(report)
         return "the migration fails: " .. M.printable(report.migration.error),
             "correct it before you install the plugin"
     end
-    local count, first = report.new_failures, report.first_failure
-    if not count then -- An older node reports no more than its examples.
-        count = 0
-        for _, example in ipairs(report.examples or {}) do
-            if example.now == "INTERNAL" then count, first = count + 1, first or example end
-        end
-    end
+    local count, first = report.new_failures or 0, report.first_failure
     if count == 0 then return nil end
     return M.printable(("%s%d request%s would fail with %s, first `%s`: %s")
         :format(report.stopped and "at least " or "", count, count == 1 and "" or "s", first.now, first.command,
@@ -57,7 +51,6 @@ end
 local PARTS = { ["usher:prices"] = "some ticket types or categories", ["usher:book"] = "standing tickets",
     ["usher:best"] = "a customer who is already known", ["usher:cancel"] = "a cancellation" }
 
---- An older node does not send `failed`.
 local function has_failed(sample) return sample ~= nil and (sample.failed or sample.code == "INTERNAL") end
 
 --- Returns a warning if a sample purchase has raised an error, or nil.

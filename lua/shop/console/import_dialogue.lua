@@ -190,8 +190,8 @@ return function(words, talk)
     if not words[3] then return {} end
     local preview, has = preview_of(words)
     local _, refusal = program.try(talk.call, { words[1], "--strict" })
-    if refusal and refusal.code == "BADARG" then -- The node has version 0.5.0, or the command is a user's own.
-        local answer = has["--write"] and talk.ask "This node cannot check unused columns or totals. Continue? [y/N] "
+    if refusal and refusal.code == "BADARG" then -- The command is a user's own.
+        local answer = has["--write"] and talk.ask "The command cannot check unused columns or totals. Continue? [y/N] "
         if has["--write"] and not (answer or ""):find "^[yY]" then gate.declined() end
         return {}
     end
@@ -199,7 +199,6 @@ return function(words, talk)
     if not (has["--write"] or has["--save"] or has["--source"]) then return options end
     local function read(answers) return talk.call(program.join({ words[1] }, answers, preview)) end
     local reading = read {}
-    if not (reading.choices.version or has["--strict"]) then return {} end -- Version 0.5.0 has saved the source.
     if not (has["--write"] or has["--save"]) then return options end
     local answers
     reading, answers = settle(talk, reading, read, has["--write"])

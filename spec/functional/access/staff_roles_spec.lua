@@ -38,9 +38,9 @@ describe("staff roles", function()
     end)
 
     it("apply to a node script's commands and to what they call", function()
-        assert.equal("NOPERM", outcome("door", "reserve-seat", "1", "cy", "A4"))
-        assert.equal("OK", outcome("cashier", "reserve-seat", "1", "cy", "A4"))
-        assert.equal("NOPERM", outcome("manager", "get-logs"))
+        assert.equal("NOPERM", outcome("door", "my-book", "1", "cy", "A4"))
+        assert.equal("OK", outcome("cashier", "my-book", "1", "cy", "A4"))
+        assert.equal("NOPERM", outcome("manager", "my-log"))
     end)
 
     it("do not change what access levels and role names mean", function()

@@ -26,7 +26,7 @@ describe("usher bench", function()
     it("books each seat once in every mode, and counts the responses", function()
         for _, mode in ipairs { "book", "hold", "hot", "seats" } do
             local status, out, err = bench("--mode", mode, "--clients", "3", "--pipeline", "4", "--requests", "300",
-                "--seconds", "60", "--json")
+                "--seconds", "60", "-w", "json")
             assert.equal(0, status, err)
             local r = json.decode(out)
             assert.same({ mode, 3, 4, 300, 0 }, { r.mode, r.clients, r.pipeline, r.requests, r.failed })
@@ -42,7 +42,7 @@ describe("usher bench", function()
 
     it("sends requests in batches, with a shorter last batch", function()
         local status, out, err = bench("--clients", "2", "--pipeline", "3", "--batch", "7", "--requests", "300",
-            "--seconds", "60", "--json")
+            "--seconds", "60", "-w", "json")
         assert.equal(0, status, err)
         local r = json.decode(out)
         assert.same({ 3, 7, 300, 0, 0 }, { r.pipeline, r.batch, r.requests, r.refused, r.failed })
@@ -50,7 +50,8 @@ describe("usher bench", function()
     end)
 
     it("reports each node's CPU time per stage, and where requests waited", function()
-        local status, out, err = bench("--clients", "4", "--requests", "2000", "--seconds", "60", "--stages", "--json")
+        local status, out, err = bench("--clients", "4", "--requests", "2000", "--seconds", "60", "--stages",
+            "-w", "json")
         assert.equal(0, status, err)
         local stages = json.decode(out).stages
         assert.equal(3, #stages)

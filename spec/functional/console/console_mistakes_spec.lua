@@ -48,16 +48,23 @@ describe("after a mistake, the console", function()
         idle()
     end
 
-    it("refuses a piped write with an earlier `_`", function()
-        local _, _, err = pipe "book EVENT ann A1\nhold EVENT bo A1\n\nx = 1\ncancel $_\norder $_\ncancel $(_1.id)\n\z
-            usher.cancel(_.id)\nfor _, seat in ipairs { 'A2' } do usher.book('EVENT', 'cy', seat) end\n"
-        assert.equal(3, select(2, err:gsub("CONFLICT", "")), err)
-        assert.equal("ann cy", booked())
+    it("asks before a write with an earlier `_`", function()
+        open()
+        t:line(with_event "book EVENT ann A1")
+        t:line(with_event "hold EVENT bo A1")
+        t:wait "TAKEN"
+        for _, line in ipairs { "cancel $_", "cancel $(_1.id)", "usher.cancel(_.id)" } do answer(line, "n") end
+        t:line(with_event "for _, seat in ipairs { 'A2' } do usher.book('EVENT', 'cy', seat) end")
+        process.wait_for("the loop's booking", 20, function() return booked() == "ann cy" end)
     end)
 
     it("keeps `_` after a failed line that used it, and trusts a new result", function()
-        pipe "order none\nhold EVENT ann A1\nconfirm $_ --no-such\nconfirm $_\n"
-        assert.equal("ann", booked())
+        open()
+        for _, line in ipairs { "order none", "hold EVENT ann A1", "confirm $_ --no-such", "confirm $_" } do
+            t:line(with_event(line))
+            idle()
+        end
+        process.wait_for("the confirmation", 20, function() return booked() == "ann" end)
     end)
 
     it("stops a pipe at an unknown command or a failed `scratch`", function()
@@ -96,18 +103,17 @@ describe("after a mistake, the console", function()
         assert.equal("pim; kim;", booked())
     end)
 
-    it("refuses in a pipe what a terminal would ask about, from version 0.8 on", function()
+    it("refuses in a pipe what a terminal would ask about", function()
         c:must(1, "book", "e" .. count, "ann", "A1")
         for _, line in ipairs { "cancel-event EVENT", "remove-event EVENT --cancel-orders", "book EVENT $who A2" } do
-            local status, _, err = pipe('usher "0.8"\n' .. line .. "\nbook EVENT bo A3\n")
+            local status, _, err = pipe(line .. "\nbook EVENT bo A3\n")
             assert.same({ 1, "ann" }, { status, booked() }, line)
             assert.matches("^CONFLICT", err)
         end
-        assert.equal(0, (pipe 'usher "0.8"\ncancel-event EVENT --dry-run\nset k 1\nset k --yes\n'))
+        assert.equal(0, (pipe 'cancel-event EVENT --dry-run\nset k 1\nset k --yes\n'))
         assert.is_nil((c:json(1, "get", "k")))
-        assert.equal(0, (pipe 'usher "0.8"\nset k "a --yes b" --yes\n'))
+        assert.equal(0, (pipe 'set k "a --yes b" --yes\n'))
         assert.equal("a --yes b", c:must(1, "get", "k").value)
-        assert.equal(0, (pipe 'usher "0.7"\nset k 1\nset k\n'))
     end)
 
     local function restart()
@@ -119,7 +125,7 @@ describe("after a mistake, the console", function()
     it("stops a pipe that has lost its Lua state, but not one of commands", function()
         c:must(1, "book", "e" .. count, "ann", "A1")
         local loop = "for o in usher.each('orders', { event = chosen, customer = 'ann' }) do usher.cancel(o.id) end\n"
-        local pipes = { { "chosen = 'none'\n", loop, 1 }, { 'usher "0.7"\n', "book EVENT bo A2\n", 1 },
+        local pipes = { { "chosen = 'none'\n", loop, 1 },
             { "x = 1\n", "policy check lua/policy/cinema\n", 1 },
             { "events\n", "= _\nbook EVENT di A4\n", 1 },
             { "-- Commands only.\nevents --limit 1\n", "book EVENT cy A3\n", 0 } }
@@ -139,9 +145,9 @@ describe("after a mistake, the console", function()
         assert.equal("ann cy", booked())
     end)
 
-    it("tells a terminal of a new session first, and keeps the declared version", function()
+    it("tells a terminal of a new session first", function()
         open()
-        t:line 'usher "0.7"; kept = 6; print(kept * 7)'
+        t:line 'kept = 6; print(kept * 7)'
         t:wait "\n42\n"
         restart()
         idle()
@@ -149,67 +155,61 @@ describe("after a mistake, the console", function()
         t:wait(function(screen) return screen:find "variables were lost\n[^\n]*BADARG[^\n]*kept" end)
     end)
 
-    it("stops a pipe at other errors only on request", function()
-        local lines = "order none\nerror 'x'\nhelp qqzz\nusher.book('EVENT', undefined or 'ann', 'A1')\n"
-        assert.equal(1, (pipe(lines, "--stop-on-error")))
-        assert.equal(1, (pipe 'usher "0.7"\nbook EVENT bo A2\norder none\nbook EVENT cy A3\n'))
-        assert.equal(1, (pipe(lines)))
-        assert.equal("bo ann", booked())
+    it("stops a pipe at a rejected command, and at any other error", function()
+        local old = c:must(1, "book", "e" .. count, "ann", "A1").order
+        for _, line in ipairs { "book EVENT bo A1", "order none", "error 'x'", "help qqzz", "x = undefined",
+            "usher.book('EVENT', 'bo', 'A1')" } do
+            local status, _, err = pipe(("%s\ncancel %s\n"):format(line, old))
+            assert.same({ 1, "ann" }, { status, booked() }, line)
+            assert.matches("stopped at line 1", err)
+        end
+        assert.equal(0, (pipe("events\n", "--stop-on-error")))
     end)
 
-    it("keeps its own version after a script", function()
-        cluster.write(c.dir .. "/new.lua", 'usher "0.7"; assert(usher.set("k", 1))')
-        cluster.write(c.dir .. "/old.lua", "print(1)")
-        assert.equal(0, (pipe(("x = 1\nrun %s/new.lua\nprint(missing)\n"):format(c.dir))))
-        assert.equal(1, (pipe(('usher "0.7"\nrun %s/old.lua\nprint(missing)\n'):format(c.dir))))
+    it("stops a line whose work cannot pause", function()
+        for _, line in ipairs { 'print((("a,"):rep(400)):match "(.*),(.*),(.*),(.*);")',
+            "print(setmetatable({}, { __tostring = function() while true do end end }))" } do
+            local status, _, err = pipe(line .. "\n")
+            assert.equal(1, status)
+            assert.matches("^LIMIT .* took more than 40 ms", err)
+        end
     end)
 
     it("saves a script that behaves as typed", function()
-        for i, lines in ipairs { "set k 5\nhold EVENT ann A1\nrelease $_", "usher.set('k', missing or '5')",
-            'usher "0.7"\nusher.set("k", 5)' } do
+        for i, lines in ipairs { "set k 5\nhold EVENT ann A1\nrelease $_", 'usher.set("k", 5)' } do
             local path = ("%s/saved%d.lua"):format(c.dir, i)
-            assert.equal(0, (pipe(("%s\nsave %s\nset k\n"):format(lines, path))))
-            local file <close> = assert(io.open(path))
-            local version = file:read "a":match '\nusher "(.-)"'
-            assert.equal(({ "0.9", nil, "0.7" })[i], version)
-            local status, _, err = c:run("run", path, version == "0.9" and "--yes" or nil)
+            assert.equal(0, (pipe(("%s\nsave %s\nset k --yes\n"):format(lines, path))))
+            local status, _, err = c:run("run", path, "--yes")
             assert.equal(0, status, err)
             assert.equal(5, c:must(1, "get", "k").value)
         end
     end)
 
-    it("asks before a write after an undefined name", function()
+    it("stops at an undefined name in Lua, and asks about one in a command", function()
         open()
-        answer("for i = 1, 2 do pcall(usher.book, 'EVENT', nme or 'ann', 'A' .. i) end", "n")
+        t:line(with_event "for i = 1, 2 do pcall(usher.book, 'EVENT', nme or 'ann', 'A' .. i) end")
+        t:wait "there is no global 'nme'"
         answer("book EVENT $nme A1", "")
         assert.equal("", booked())
-        answer("for i = 1, 2 do usher.book('EVENT', nme or 'bo', 'A' .. i) end", "y")
-        assert.equal("bo bo", booked())
-        t:line "all = usher.orders { event = saling }"
-        t:wait "`saling` is not defined"
+        answer("book EVENT $nme A1", "y")
+        assert.equal("$nme", booked())
     end)
 
-    it("stops a write after a filter that is nil", function()
+    it("stops at a filter that is nil", function()
         local loop = "e = {}; for o in usher.each('orders', { event = 'EVENT', customer = e.who }) do \z
             usher.cancel(o.id) end"
-        assert.matches("`customer = VALUE or false`", (select(3, pipe('usher "0.7"\nbook EVENT ann A1\n' .. loop))))
+        assert.matches("`customer = VALUE or false`", (select(3, pipe("book EVENT ann A1\n" .. loop))))
         open()
-        answer(loop, "n")
-        assert.equal("ann", booked())
-        pipe(loop)
-        assert.equal("", booked())
-    end)
-
-    it("refuses a piped write with a variable that a failed line has not set", function()
-        pipe "o = usher.book('EVENT', 'ann', 'A1')\no = usher.bok('EVENT', 'bo', 'A2')\ncancel $o\nid = o.id\n\z
-            usher.cancel(id)\no = usher.book('EVENT', 'bo', 'A2')\ncancel $o\n"
+        t:line(with_event(loop))
+        t:wait "`customer = VALUE or false`"
         assert.equal("ann", booked())
     end)
 
     it("follows a doubt through variables", function()
         open()
-        t:line(with_event "o = usher.book('EVENT', 'ann', 'A1'); l = usher.orders { event = 'EVENT', customer = nme }")
-        t:wait "is not defined"
+        t:line(with_event "o = usher.book('EVENT', 'ann', 'A1'); l = usher.orders { event = 'EVENT' }")
+        t:line "l = usher.orders { customer = nme }"
+        t:wait "there is no global 'nme'"
         t:line "ids = {}"
         t:line "table.insert(ids, l[1].id)"
         answer("usher.cancel(ids[1])", "n")
@@ -220,10 +220,10 @@ describe("after a mistake, the console", function()
         assert.equal("ann", booked())
     end)
 
-    it("does not take a piped variable for text, from version 0.7 on", function()
-        local _, _, err = pipe 'usher "0.7"\nwho = "max"\nbook EVENT "$who" A1\nbook EVENT $x A2\nbook EVENT $who A3\n'
+    it("does not take a piped variable for text", function()
+        local _, _, err = pipe 'who = "max"\nbook EVENT "$who" A1\nbook EVENT $who A3\n'
         assert.matches("only a terminal evaluates `$who`", err, 1, true)
-        assert.equal("$who $x", booked())
+        assert.equal("$who", booked())
     end)
 
     it("reports a rejected write once, even if the statement drops it", function()

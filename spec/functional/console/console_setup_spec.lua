@@ -60,10 +60,12 @@ describe("the console", function()
         t:wait_last "node0(leader)@default>"
     end)
 
-    it("names the line of each error in a pipe", function()
-        local _, _, err = pipe "event nil\nerror 'two'\nfunction f()\n  error 'own'\nend\ndo\n  f()\nend\n"
-        assert.matches("^NOTFOUND [^\n]*\nline 1 has failed\nBADARG stdin:2: two\n.*line 2 has failed\n", err)
-        assert.matches("console:2: own\n.*stdin:7: in main chunk\nline 6 has failed\n$", err)
+    it("names the line of an error in a pipe", function()
+        local function errors(lines) return (select(3, pipe(lines))) end
+        assert.matches("^NOTFOUND [^\n]*\nstopped at line 1;", errors "event nil\n")
+        assert.matches("^BADARG stdin:2: two\n.*stopped at line 2;", errors "x = 1\nerror 'two'\n")
+        assert.matches("console:2: own\n.*stdin:5: in main chunk\nstopped at line 6;",
+            errors "function f()\n  error 'own'\nend\ndo\n  f()\nend\n")
     end)
 
     it("reads no start-up file for a pipe or -c", function()
@@ -99,9 +101,8 @@ describe("the console", function()
     end)
 
     it("allows the dry run of a script", function()
-        cluster.write(dir .. "/old.lua", "usher.set('tried', 1)")
-        cluster.write(dir .. "/new.lua", "usher '0.8'\nassert(usher.set('tried', 1))")
-        for _, line in ipairs { "run --dry-run DIR/old.lua", "run DIR/new.lua --dry-run" } do
+        cluster.write(dir .. "/new.lua", "assert(usher.set('tried', 1))")
+        for _, line in ipairs { "run --dry-run DIR/new.lua", "run DIR/new.lua --dry-run" } do
             local status, out, err = pipe(line:gsub("DIR", dir), "--read-only")
             assert.equal(0, status, err)
             assert.matches("write +set tried 1", out)

@@ -149,6 +149,16 @@ describe("the console's Lua tools", function()
         assert.matches("11", run "get first")
     end)
 
+    it("keeps the functions of an edited Lua file in the session, and previews one that does more", function()
+        cluster.write(dir .. "/next", "-- Helpers.\nlocal factor = 3\nfunction triple(n)\n    return n * factor\nend\n")
+        run "edit helpers.lua"
+        assert.equal("42", run "triple(14)")
+        cluster.write(dir .. "/next", 'assert(usher.set("chore", 1))\n')
+        t:line "edit chore.lua"
+        t:wait_last(function(last) return last:find "%[y/N%]$" end)
+        t:line "n"
+    end)
+
     it("prefers the user's variable named edit", function()
         run 'edit = "mine"'
         assert.equal("mine", run "edit")

@@ -3,11 +3,9 @@ local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
 
 local POLICY = [[return policy { commands = {
-    command { name = "board", run = function(tx, req) tx:set("line", req.line or req.route or "") return {} end,
+    command { name = "board", run = function(tx, req) tx:set("line", req.line or "") return {} end,
         options = { { "passport", "string", personal = true }, { "phone", "string" },
-            { "line", "string", selects = true }, { "route", "string", superseded = "--line" },
-            { "event", "event", selects = false }, { "document", "string", superseded = "--passport" } } },
-    command { name = "board-bus", superseded = "board", run = function() return { old = true } end },
+            { "line", "string", selects = true }, { "event", "event", selects = false } } },
     command { name = "timing", args = { { "what", "string" } }, run = function() return { theirs = true } end } } }]]
 
 describe("a declaration", function()
@@ -31,31 +29,23 @@ describe("a declaration", function()
     end
 
     it("masks a personal argument, beside those with a known name", function()
-        c:must(1, "board", "--passport", "X1234567", "--phone", "5550100", "--line", "north", "--document", "Y7")
-        assert.matches("--passport *** --phone *** --line north --document ***",
+        c:must(1, "board", "--passport", "X1234567", "--phone", "5550100", "--line", "north")
+        assert.matches("--passport *** --phone *** --line north",
             select(2, c:run("log", "-w", "json")), 1, true)
     end)
 
     it("decides whether a script may pass nil", function()
-        assert.matches("`line` of board is nil", console 'usher "0.7"\nt = {}\nusher.board { line = t.x }\n')
-        assert.matches("passed", console 'usher "0.7"\nt = {}\nusher.board { event = t.x }\nprint "passed"\n')
+        assert.matches("`line` of board is nil", console 't = {}\nusher.board { line = t.x }\n')
+        assert.matches("passed", console 't = {}\nusher.board { event = t.x }\nprint "passed"\n')
     end)
 
-    it("hides a superseded option or command, which keeps working", function()
-        assert.same({ "board", "--request" }, { tab "boa", tab "board --r" })
-        assert.not_matches("route", c:must(1, "help", "board"))
-        c:must(1, "board", "--route", "south")
-        assert.is_true(c:must(1, "board-bus").old)
-    end)
-
-    it("is checked for an option that the shell cannot pass, and for a missing successor", function()
+    it("is checked for an option that the shell cannot pass", function()
         local function check(option)
             cluster.write(c.dir .. "/p.lua", ([[return policy { commands = {
                 command { name = "x", options = { %s }, run = function() end } } }]]):format(option))
             return table.concat { c:run("policy", "check", c.dir .. "/p.lua") }
         end
         assert.matches("^0.*takes %-%-user for its own", check '{ "user", "string" }')
-        assert.matches("^1.*successor", check '{ "a", "string", superseded = "--b" }')
     end)
 
     it("lets Tab count `--` and the common options as the parser does", function()
@@ -89,8 +79,7 @@ describe("a declaration", function()
     end)
 
     it("does not let a variable take the name of `scratch` in silence", function()
-        assert.matches("warning: .*usher:scratch", console "scratch = 1\nscratch\n")
-        assert.matches("stopped at line 3", console 'usher "0.8"\nscratch = 1\nscratch\nbook gala ann A1\n')
+        assert.matches("usher:scratch.*stopped at line 2", console 'scratch = 1\nscratch\nbook gala ann A1\n')
     end)
 
     it("stops a pipe at a word that does not fit it", function()

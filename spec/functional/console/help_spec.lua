@@ -61,13 +61,11 @@ describe("help", function()
         assert.same({ 1, "booked" }, { #orders, orders[1] and orders[1].status })
     end)
 
-    it("lists each command once, under its part, and no superseded one", function()
+    it("lists each command once, under its part", function()
         output("deploy-policy", [[return policy { commands = { command { name = "hi", run = function() end },
             command { name = "swap", run = function() end } } }]])
         local text, shown = output("help", "all"), {}
         assert.matches("^Commands of the core:\nevents .* book ", text)
-        assert.not_matches("reserve%-seat", text)
-        assert.matches("superseded by `book`", output("help", "reserve-seat"))
         for part, lines in text:gmatch "Commands of the ([^\n]+):(\n.-\n)\n" do
             for name in lines:gsub("\n%S+", ""):gmatch "[%w-]+" do
                 assert.is_nil(shown[name], name)
@@ -160,7 +158,7 @@ describe("help", function()
         output("policy", "deploy", c.dir .. "/policy.lua", "--yes", "--no-test")
         uv.fs_mkdir(c.dir .. "/hooked", 448)
         cluster.write(c.dir .. "/hooked/plugin.lua",
-            ('return plugin { name = "hooked", usher = "0.5", hooks = { %s } }'):format(table.concat(hooks, ",")))
+            ('return plugin { name = "hooked", hooks = { %s } }'):format(table.concat(hooks, ",")))
         output("plugin", "check", c.dir .. "/hooked")
     end)
 

@@ -101,7 +101,7 @@ describe("the console", function()
     end)
 
     it("refuses an option with a long dash wherever it reads words", function()
-        cluster.write(dir .. "/w.lua", 'usher "0.8"\nrequire("usher.script").limit { writes = 1 }\nusher.set("a", 1)\n')
+        cluster.write(dir .. "/w.lua", 'require("usher.script").limit { writes = 1 }\nusher.set("a", 1)\n')
         for _, dash in ipairs { "\u{2014}dry-run", "\u{2013}dry-run", "-\u{2013}dry-run", "--dry\u{2011}run" } do
             local status, _, err = c:run("run", dir .. "/w.lua", "x", dash)
             assert.same({ 2, true }, { status, err:find "long dash" ~= nil }, err)

@@ -56,7 +56,7 @@ describe("a scratch copy", function()
 
     it("has dry runs and reviews of scripts, under its edited policy", function()
         cluster.write(dir .. "/two.lua",
-            'usher "0.8" for i = 1, 2 do local _ = usher.book { "gala", "ann", "A" .. i } end')
+            'for i = 1, 2 do local _ = usher.book { "gala", "ann", "A" .. i } end')
         cluster.write(dir .. "/heard.lua", 'on("commit", function() log.info "heard" end)')
         local out, err = scratch [[
             rules.max_per_customer(1)

@@ -21,7 +21,6 @@ local text = script.open(arg[1]):read "a" .. script.stdin:read "a"
 script.open(arg[2], "w"):write(text)
 print(select(3, usher.call("rollback-policy")))]],
     ["hook.lua"] = [[
-usher "0.7"
 on("commit", function(entry)
     for _, change in ipairs(entry.changes) do
         assert(append("sales", change.seat .. " " .. change.to))

@@ -252,7 +252,6 @@ describe("following the cluster", function()
         assert.truthy(what:find(("%d: set umlauts x%s...\n"):format(index, ("ä"):rep(38)), 1, true), what)
         assert.truthy(what:find(("\n%d: set spaces [^\n]*ä%%.%%.%%.\n"):format(quoted)), what)
         assert.truthy(what:find(" B3=62 ... -> ", 1, true), what)
-        assert.truthy(c:must(1, "get-logs", "5"):find("ä...", 1, true))
     end)
 
     it("ends a page of a long log range with the command for the next page", function()

@@ -28,7 +28,7 @@ local ATTACKS = {
     { "error-object", "error(setmetatable({}, { __tostring = function() while true do end end }))", "DENIED" },
     { "recursion", "local function f() return 1 + f() end return f()", "INTERNAL" },
     { "c-stack", "local s = 'x' for i = 1, 300 do s = '(' .. s .. ')' end return s:find(s)", "" },
-    { "rule", "return tx:take { customer = 'mallory', seats = { req.event:seat('A1') } }", "INTERNAL" },
+    { "rule", "return tx:book { customer = 'mallory', seats = { req.event:seat('A1') } }", "INTERNAL" },
     { "store", "while true do tx:set('k' .. tx:random(1, 1000000), 'v') end", "INTERNAL" },
 }
 

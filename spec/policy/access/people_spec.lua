@@ -15,7 +15,8 @@ describe("the people of the staff", function()
 
     it("are managed by a manager only if they have a staff role", function()
         for _, line in ipairs { "invite boss", "invite boss --staff-role door", "invite new --access operator",
-            "invite mara --access admin", "people remove boss", "people logout boss", "people logout root --user" } do
+            "invite mara --access admin", "people remove boss", "people logout boss",
+            "people logout root --profile-user" } do
             assert.equal("NOPERM", code_of(mara, line), line)
         end
         mara:grants "invite carl --staff-role cashier"

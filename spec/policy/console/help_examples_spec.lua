@@ -41,7 +41,7 @@ for method, kind in pairs(methods.declared) do
     ALL_METHODS[#ALL_METHODS + 1] = is_offered and ("%q"):format(method) or nil
 end
 
-local JOB_PLUGIN = [[return plugin { name = "p", usher = "0.5", records = { notes = {} }, secrets = { "private_key" },
+local JOB_PLUGIN = [[return plugin { name = "p", records = { notes = {} }, secrets = { "private_key" },
     needs = { mail = true, http = true },
     hooks = { booked = function(tx) tx:enqueue("example", {}) end },
     jobs = { remind = function() end, example = function(ctx, job)
@@ -68,7 +68,7 @@ local RUN = {
     ["as policy.lua"] = function(code) house_with(code):grants "events" end,
     ["in a command of a plugin with records = { notes = {} }"] = function(code)
         local house = house_with()
-        house:install(('return plugin { name = "p", usher = "0.5", records = { notes = {} }, commands = { %s } }')
+        house:install(('return plugin { name = "p", records = { notes = {} }, commands = { %s } }')
             :format(COMMAND:format(1, code)))
         house:grants "example-1"
     end,
@@ -81,7 +81,7 @@ local RUN = {
     ["in a plugin's spec"] = function(code) assert(load(code))() end,
     ["in a plugin's command"] = function(code)
         local house = house_with(("return policy { %s }"):format(PRICES))
-        house:install(('return plugin { name = "p", usher = "0.5", needs = { tx = { %s } }, commands = { %s } }')
+        house:install(('return plugin { name = "p", needs = { tx = { %s } }, commands = { %s } }')
             :format(table.concat(ALL_METHODS, ","), COMMAND:format(1, code)))
         house:grants "example-1"
     end,
@@ -96,7 +96,7 @@ local RUN = {
     end,
     ["as plugin.lua"] = function(code)
         local house = house_with()
-        house:install 'return plugin { name = "members", usher = "0.5", exports = { member_until = function() end } }'
+        house:install 'return plugin { name = "members", exports = { member_until = function() end } }'
         house:install(code)
         house:grants "book 1 ann A1"
     end,

@@ -25,7 +25,7 @@ local function with_more_budget(tx, req, proceed)
     tx:allow(1 << 30)
     return proceed(req)
 end
-return policy { usher = "0.7", rules = { probe.rule() }, hooks = probe.hooks %s, commands = commands,
+return policy { rules = { probe.rule() }, hooks = probe.hooks %s, commands = commands,
     price = function(tx) probe.fire("price", tx) return 1000 end,
     wrappers = { extend = probe.wrapper, ["policy-write"] = with_more_budget, ["plugin-write"] = with_more_budget } }]])
     :format(listed(POLICY_HOOKS))
@@ -34,13 +34,13 @@ local NEEDS = {}
 for _, name in ipairs(METHODS) do NEEDS[#NEEDS + 1] = plugin_methods.declared[name] and name end
 
 local PLUGIN = ([[local probe = require "probe"
-return plugin { name = "probe", usher = "0.7", needs = { tx = %s }, rules = { probe.rule() }, hooks = probe.hooks %s,
+return plugin { name = "probe", needs = { tx = %s }, rules = { probe.rule() }, hooks = probe.hooks %s,
     commands = probe.commands "plugin", wrappers = { extend = probe.wrapper },
     price = function(tx, _, _, price) probe.fire("price", tx) return price end,
     jobs = { x = function() end }, exports = { run = function(tx) probe.fire("export", tx) end } }]])
     :format(listed(NEEDS), listed(sorted_keys(hook_list.SCOPES)))
 
-local CALLER = ([[return plugin { name = "caller", usher = "0.7", needs = { tx = %s, calls = { "probe.run" } },
+local CALLER = ([[return plugin { name = "caller", needs = { tx = %s, calls = { "probe.run" } },
     commands = { command { name = "call-export", run = function(tx) tx:call "probe.run" return {} end },
         command { name = "catch-export", run = function(tx) return { is_done = pcall(tx.call, tx, "probe.run") } end },
         command { name = "announce-it", args = { { "order", "order" } },

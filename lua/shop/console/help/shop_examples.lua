@@ -5,7 +5,7 @@ local ITEM = 'tx:set_item("programme", { name = "Programme", price = 500, curren
 local ISSUE = 'local issued = tx:issue_code { kind = "voucher", amount = 500 }\n'
 local VOUCHER = 'local voucher = { title = "Voucher", blocks = { { kind = "text", text = "One drink" } } }\n'
 
-local IMPORT = [[return plugin { name = "guests", usher = "0.5",
+local IMPORT = [[return plugin { name = "guests",
     needs = { tx = { "import" }, commands = { "usher:event", "usher:seats" } },
     commands = imports.commands { name = "guests", title = "Guests", unit = "Tickets",
         fields = { { "name", required = true }, { "seats" }, { "price" }, { "date" }, { "barcode" }, { "status" } },
@@ -92,10 +92,10 @@ local IN_JOB = {
 }
 
 local AS_PLUGIN = {
-    ["tables.command"] = 'return plugin { name = "donors", usher = "0.5", commands = { tables.command {\n'
+    ["tables.command"] = 'return plugin { name = "donors", commands = { tables.command {\n'
         .. '    name = "donors", title = "Donors", fields = { { "email", required = true } },\n'
         .. "    write = function(ctx, rows) for _, row in ipairs(rows) do ctx:set(row.email, true) end end } } }",
-    ["imports.identify"] = 'return plugin { name = "donors", usher = "0.5", needs = { tx = { "import" } },\n'
+    ["imports.identify"] = 'return plugin { name = "donors", needs = { tx = { "import" } },\n'
         .. '    commands = imports.commands { name = "donors", title = "Donors", unit = "Donors",\n'
         .. '        fields = { { "email", required = true }, { "name" } },\n'
         .. "        entries = function(rows, job)\n"

@@ -57,7 +57,8 @@ describe("access control", function()
         c = cluster.new { n = 1, profile = ([[users = {
             app = { password = "app secret", access = "client" },
             desk = { password = "desk-secret", access = "operator", roles = { "house" } },
-            boss = { password = %q, access = "admin" } }]]):format(hash) }
+            boss = { password = %q, access = "admin" } },
+            scripts = { "%s/spec/functional/access/forwarding_script.lua" }]]):format(hash, require("luv").cwd()) }
         local client = c:connect(1, 30) -- Checking a password hash is slow, especially on a busy machine.
         assert(client:call("AUTH", "boss", "boss-secret"))
         assert(client:call("add-event", "1", '[{"row":"A","seats":10}]'))
@@ -151,14 +152,14 @@ describe("access control", function()
 
     it("runs a script's node command with the caller's permissions", function()
         local client = login(USERS[2])
-        local _, why = client:call("get-state", "1")
+        local _, why = client:call("my-seats", "1")
         assert.is_nil(why)
-        _, why = client:call("add-showtime", "7", "x")
+        _, why = client:call("my-add-event", "7", "x")
         assert.truthy(why:find("^NOPERM"), why)
-        assert(client:call("reserve-seat", "1", "ann", "A1"))
+        assert(client:call("my-book", "1", "ann", "A1"))
         client:close()
         client = login(USERS[1])
-        _, why = client:call("reserve-seat", "1", "ann", "A2")
+        _, why = client:call("my-book", "1", "ann", "A2")
         assert.truthy(why:find("^NOAUTH"), why)
         client:close()
     end)
@@ -262,8 +263,7 @@ describe("access control", function()
         local text = json.encode(anonymous:receive(10))
         assert.truthy(text:find("A5", 1, true), text)
         anonymous:close()
-        for _, words in ipairs { { "seats", "1" }, { "seats", "1", "--full" }, { "event", "1" }, { "events" },
-            { "get-state" }, { "get-showtimes" } } do
+        for _, words in ipairs { { "seats", "1" }, { "seats", "1", "--full" }, { "event", "1" }, { "events" } } do
             local reader = login(USERS[1])
             text = text .. assert(reader:call(table.unpack(words)))
             reader:close()
@@ -271,7 +271,7 @@ describe("access control", function()
         for _, secret in ipairs { "secret-customer", "secret-code", order.order } do
             assert.is_nil(text:find(secret, 1, true), secret)
         end
-        for _, words in ipairs { { "log" }, { "monitor" }, { "orders" }, { "get-logs" }, { "get-raw-logs" } } do
+        for _, words in ipairs { { "log" }, { "monitor" }, { "orders" } } do
             local _, why = other:call(table.unpack(words))
             assert.truthy(why:find("^NOPERM"), why)
         end

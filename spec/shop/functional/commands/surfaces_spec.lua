@@ -46,8 +46,6 @@ local SUCCEEDING = {
     { "set-seats", "{4}", "A28", "A29" }, { "my-orders", "ann" }, { "set-order", "{5}", "--merge", '{"a":1}' },
     { "add-seats", "{4}", "A30" }, { "confirm", "{6}", "{7}" }, { "give", "{6}", "rosa" },
     { "cancel", "{3}" }, { "release", "{4}" }, { "wait", "full", "tom", "2" },
-    { "add-showtime", "show#", '[{"row":"A","seats":2}]' }, { "remove-showtime", "show#" },
-    { "get-state", "1" }, { "get-showtimes" }, { "reserve-seat", "1", "eve", "A30" }, { "get-logs", "3" },
     { "link-preview", "https://tickets.example", "/robots.txt" },
     { "questions", "1" }, { "guest-forms", "1" }, { "shop-features" }, { "tickets", "{5}" }, { "reissue", "{7}" },
     { "pay", "{8}", "100", "--method", "cash" }, { "refund", "{8}", "40" }, { "ledger", "{8}" },
@@ -66,7 +64,7 @@ local NOT_COMPARED = [[status nodes health doctor latency ps kill log monitor wa
     cpu-profile cluster-time set-cluster-time alarms alarms-check alarms-test store-alarms
     promote-step put-back-step drop-contacts-step
     backup-verify bug-report runs record-run run-progress timeline earlier-state
-    get-node-status get-raw-logs add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
+    add-node remove-node replace-node transfer-leader drain snapshot backup backup-chunk
     applied deploy-together rehearse-together
     feature-level offer-profile fetch-profile reload policy deploy-policy rollback-policy rehearse-policy]]
 
@@ -96,8 +94,8 @@ local NEED_MORE_STATE = [[plugin install-plugin change-plugin plugin-get plugin-
 
 --- Requests for some of those commands. Their responses must have the same fields and types on every interface.
 local SAME_SHAPE = {
-    { "status" }, { "nodes" }, { "health" }, { "doctor" }, { "scripts" }, { "log", "1..3" }, { "get-node-status" },
-    { "get-raw-logs", "2" }, { "snapshot" }, { "complete", "hold 1 ann A" }, { "policy", "list" },
+    { "status" }, { "nodes" }, { "health" }, { "doctor" }, { "scripts" }, { "log", "1..3" },
+    { "snapshot" }, { "complete", "hold 1 ann A" }, { "policy", "list" },
     { "add-node", "localhost:1", "--dry-run" }, { "timeline", "key", "k" },
 }
 
@@ -107,7 +105,7 @@ local REJECTED = {
     { "hold", "1", "zoe", "Q77" }, { "hold", "1", "zoe", "A6", "--ttl", "soon" }, { "book", "1", "a b", "A6" },
     { "confirm", "NOSUCHORDER00" }, { "order", "NOSUCHORDER00" }, { "event", "nowhere" }, { "kill", "999999" },
     { "kill", "seven" }, { "help", "nonsense" }, { "add-event", "1", "hall" }, { "scripts", "dance" },
-    { "reserve-seat", "1", "zoe", "A3" }, { "log", "9999999" }, { "transfer-leader" }, { "remove-node", "localhost:1" },
+    { "log", "9999999" }, { "transfer-leader" }, { "remove-node", "localhost:1" },
     { "replace-node", "localhost:1", "localhost:2" }, { "rollback-policy" }, { "policy", "show", "99" },
     { "admit", "{4}" }, { "format-csv", "[[[1]]]" }, { "format-csv", "[[1,null,3]]" },
 }
@@ -253,7 +251,6 @@ describe("every interface", function()
         for _, definition in ipairs(c:must(1, "commands")) do
             writes[definition.name] = definition.kind == "transaction" and not definition.read
         end
-        writes["reserve-seat"] = true
         local covered = {}
         for name in (NOT_COMPARED .. " " .. NEED_MORE_STATE):gmatch("%S+") do covered[name] = true end
         for _, words in ipairs(SUCCEEDING) do covered[words[1]] = true end

@@ -28,7 +28,7 @@ describe("the command line", function()
     it("prints the same CSV columns for an empty list and a full one", function()
         local before = {}
         for _, line in ipairs { "events", "charts", "orders", "my-orders ann", "key list", "policies", "policy list",
-            "get-showtimes", "webhooks" } do
+            "webhooks" } do
             before[line] = header(line)
         end
         c:must(1, "add-event", "1", '[{"row":"A","seats":3,"category":"stalls"}]', "--currency", "EUR",

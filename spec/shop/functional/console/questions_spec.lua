@@ -24,7 +24,7 @@ local ARGUMENTS = {
 --- Behind a pipe, the console wraps a question for 80 columns.
 local WRAPPED_ROW = "%f[^\n](" .. ("[^\n]"):rep(78) .. "[^\n]?)\n([^\n])"
 
-local SWEEP = 'usher "0.8"\nfor order in usher.each "orders" do assert(usher.cancel(order.id)) end\n'
+local SWEEP = 'for order in usher.each "orders" do assert(usher.cancel(order.id)) end\n'
 
 local function asking_commands()
     local names = {}
@@ -213,7 +213,7 @@ describe("a question", function()
         }
 
         setup(function()
-            cluster.write(c.dir .. "/mark.lua", 'usher "0.8"\nassert(usher.set("mark", 1))\n')
+            cluster.write(c.dir .. "/mark.lua", 'assert(usher.set("mark", 1))\n')
             cluster.write(c.dir .. "/list", "x\n")
         end)
 

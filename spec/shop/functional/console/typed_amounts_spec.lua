@@ -132,7 +132,7 @@ describe("an amount", function()
     end)
 
     it("is refused with what to type if its decimal places or its currency are in doubt", function()
-        local script = write("rain.lua", 'usher "0.8"')
+        local script = write("rain.lua", "")
         for expected, words in pairs {
             ["like 5.50, or 550 "] = { "goodwill", orders.EUR, "5.5" },
             ["2 decimal places, and 1.200 has 3"] = { "goodwill", orders.EUR, "1.200" },

@@ -99,16 +99,15 @@ describe("the parser", function()
 end)
 
 describe("a declaration", function()
-    it("gives the help and Tab each of its options, except a superseded one", function()
+    it("gives the help and Tab each of its options", function()
         local form = { name = "x", summary = "Do it", args = { { "file", "file", help = "the input" } },
-            options = { { "mode", { "a", "b" }, help = "how" }, { "old", "bool", help = "h", superseded = "--mode" } } }
+            options = { { "mode", { "a", "b" }, help = "how" } } }
         assert.equal("x FILE [--mode a|b]\nDo it\n  FILE        the input\n  --mode a|b  how\n",
             usage.help(form, false))
         assert.equal("--mode", texts(usage.candidates(form, { "--" })))
         assert.equal("a b", texts(usage.candidates(form, { "--mode", "" })))
         assert.equal("--mode=a --mode=b", texts(usage.candidates(form, { "--mode=" })))
         assert.same({ {}, true }, { usage.candidates(form, { "--mode", "a", "" }) })
-        assert.is_true(syntax.parse(form, { "f", "--old" }).old)
     end)
 
     it("completes in the console", function()
@@ -130,7 +129,6 @@ describe("a declaration", function()
             return require("lib.declarations").problem({ args = { argument } }, argument)
         end
         assert.matches("another name", problem { name = "user" })
-        assert.is_nil(problem { name = "user", superseded = "--by" })
         assert.matches("selects", problem { name = "event", type = "event" })
         assert.matches("personal", problem { name = "phone" })
     end)

@@ -19,7 +19,7 @@ local CASES = {
     { "explain", "Explanation" }, { "block", "Blocked" }, { "get", "Value" }, { "key", "Key", "key index" },
     { "policies", "PolicyFiles" }, { "deploy-policy", "PolicyVersion" }, { "status", "Status" },
     { "transfer-leader", "LeaderTransfer" }, { "drain", "Drain" }, { "webhooks", "Webhook" }, { "whoami", "User" },
-    { "commands", "Command" }, { "get-showtimes", "Showtime" }, { "get-raw-logs", "LogEntry" },
+    { "commands", "Command" },
 }
 
 describe("the CSV columns of a new command", function()
