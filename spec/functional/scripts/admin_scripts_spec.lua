@@ -67,7 +67,7 @@ describe("an admin script", function()
     it("ends the dry run of a batch at its limit", function()
         local status, out, err = c:run("run", "--dry-run", file("limited.lua", [[local script = require "usher.script"
             script.limit { writes = 1 }
-            script.batch { { "set", "first", 1 }, { "set", "second", 1 }, { "cancel", "none" } }]]))
+            assert(#script.batch { { "set", "first", 1 }, { "set", "second", 1 }, { "cancel", "none" } } == 0)]]))
         assert.not_equal(0, status)
         assert.matches("LIMIT it would stop: the next `set`", err)
         assert.same({ "set first" }, { out:match "set first", out:match "second", out:match "cancel" })

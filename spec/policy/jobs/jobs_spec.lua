@@ -251,7 +251,7 @@ describe("jobs", function()
     it("of a plugin that floods its queue are stopped, and disabling it restores selling", function()
         house:install [[return plugin { name = "flood", hooks = { booked = function(tx)
             while true do tx:enqueue("again") end
-        end } }]]
+        end }, jobs = { again = function() end } }]]
         local _, rejection = house:run "book 1 ann A1"
         assert.equal("LIMIT", rejection.code)
         assert.matches("flood/again: a transaction can enqueue at most 1000 jobs", rejection.message)
