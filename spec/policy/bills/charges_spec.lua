@@ -226,12 +226,6 @@ describe("a partial cancellation after a deployment", function()
         h:grants("add-seats " .. order.order .. " A4", { price = 12000 })
         h:grants("cancel " .. order.order .. " A4", { price = 10500 })
     end)
-
-    it("is priced by the active policy if that of the sale is no longer stored", function()
-        local h, order = sell(group(3000, 4), 4)
-        for _ = 1, 16 do h:deploy(group(3000, 4, 3600)) end
-        h:grants("cancel " .. order.order .. " A1", { price = 10800 })
-    end)
 end)
 
 -- Compares each order with an independent model of what its party would pay in a single purchase.

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "policy/engine/bundles/former_policy.h"
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object_class.h"
@@ -404,7 +405,7 @@ int policy_new(const struct policy_options *o, struct registry *registry, struct
     engine->operator_ms_max = o->operator_ms_max != 0 ? o->operator_ms_max : SANDBOX_CPU_MS_MAX;
     engine->co_ref = LUA_NOREF;
     p->active.commands = engine->candidate.commands = p->plugins.commands = LUA_NOREF;
-    p->former = (struct former_policy){ .loaded.commands = LUA_NOREF, .load = load_former };
+    p->former = (struct former_policy){ .loaded.commands = LUA_NOREF, .load = former_policy_load };
     random_init(&p->random, o->seed);
     int rc = open_policy(p, o, e);
     if (rc != 0) {

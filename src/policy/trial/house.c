@@ -13,6 +13,7 @@
 #include "base/embed.h"
 #include "base/ticket_cipher.h"
 #include "policy/engine/bundles/bundle_files.h"
+#include "policy/engine/bundles/former_policy.h"
 #include "policy/engine/line_trace.h"
 #include "policy/engine/state_scan.h"
 #include "policy/plugins/plugin_store.h"
@@ -410,6 +411,15 @@ static int store_expire(lua_State *L)
     return 1;
 }
 
+/* Applies an effect with the arguments of store:record. */
+static void apply_for_policy(lua_State *L, const struct effect *f)
+{
+    struct error e = { 0 };
+    if (state_copy_apply(&check_store(L)->copy, f, 1, (uint64_t)lua_tointeger(L, 4), &e) != 0) {
+        luaL_error(L, "%s", e.message);
+    }
+}
+
 /* Implements store:record(bundle, version, now_ms, author, sha256), which stores a policy version.
  * Returns true, or nil, a message and a hint. */
 static int store_record_policy(lua_State *L)
@@ -422,6 +432,7 @@ static int store_record_policy(lua_State *L)
                         .sha256 = fields_check_span(L, 6) };
     struct error e = { 0 };
     uint64_t now_ms = (uint64_t)luaL_checkinteger(L, 4);
+    former_policy_keep(L, b->copy.store, f.version, apply_for_policy);
     return push_result(L, state_copy_apply(&b->copy, &f, 1, now_ms, &e), &e);
 }
 

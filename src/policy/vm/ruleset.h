@@ -108,7 +108,8 @@ struct loaded_plugins {
     bool exhausted;
 };
 
-/* Returns the event's ruleset in vm_policy(). Raises CONFLICT if the policy lacks it. */
+/* Returns the event's ruleset in vm_policy(). Raises CONFLICT if the active policy lacks it. An
+ * earlier version that lacks it gives its default ruleset. */
 const struct ruleset *ruleset_of(lua_State *L, const struct event *ev);
 /* Returns the policy's ruleset with this name, or NULL. "" names the default ruleset. */
 const struct ruleset *ruleset_find(const struct loaded_policy *a, struct span name);

@@ -60,6 +60,9 @@ const struct ruleset *ruleset_of(lua_State *L, const struct event *ev)
 {
     const struct loaded_policy *policy = vm_policy(vm_of(L));
     const struct ruleset *set = ruleset_find(policy, ev->ruleset);
+    if (set == NULL && policy != &vm_of(L)->active) {
+        return &policy->sets[0]; /* party_quote.c has checked that all its rulesets price alike. */
+    }
     if (set == NULL) {
         vm_rejectf(L, ERR_CONFLICT,
                    "event %.*s uses the ruleset '%.*s', which the policy '%s' does not define",

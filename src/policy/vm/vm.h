@@ -212,10 +212,11 @@ struct code_effects {
 struct former_policy {
     struct loaded_policy loaded; /* The last one that was needed. It has no rulesets if none was. */
     uint64_t hash;               /* Of its bundle. In tests, one VM serves several stores. */
-    /* Makes `loaded` that version, and returns false if it is no longer stored or does not load. It
-     * does not raise. The engine sets this member. [-0, +0] */
-    bool (*load)(lua_State *L, uint32_t version);
-    uint64_t epoch; /* The call in which `loaded` is now making a quote, or 0. */
+    /* Makes `loaded` that version, and returns NULL. If it cannot, it returns the cause, such as
+     * "is no longer stored", which may live on the stack. The engine sets this member. [-0, +n] */
+    const char *(*load)(lua_State *L, uint32_t version);
+    struct error refusal; /* See party_require_prices(). Its code is 0 if there is none. */
+    uint64_t epoch;       /* The call in which `loaded` is now making a quote, or 0. */
 };
 
 struct policy {

@@ -106,7 +106,7 @@ return {
         errors = {
             NOTFOUND = "The order does not exist, or a seat is not part of it.",
             EXPIRED = "The hold has expired.",
-            CONFLICT = "The order is booked or cancelled.",
+            CONFLICT = "The order is booked or cancelled, or its policy version cannot price what remains.",
         },
         run = function(tx, req) return release_or_cancel(tx, req.order, "released", req.seats) end,
     },
@@ -129,7 +129,7 @@ return {
             NOTFOUND = "The order does not exist, or a seat is not part of it.",
             DENIED = "The policy's `cancel` hook rejects the request, or the remaining tickets would break a rule.",
             EXPIRED = "The hold has expired.",
-            CONFLICT = "The order was released.",
+            CONFLICT = "The order was released, or the policy version that sold it cannot price what remains.",
         },
         run = named_tickets.reporting(overrides.wrap(cancel)),
     },

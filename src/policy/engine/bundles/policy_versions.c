@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "policy/engine/bundles/former_policy.h"
 #include "policy/engine/engine.h"
 #include "policy/engine/loading/load.h"
 #include "policy/objects/object.h"
@@ -366,6 +367,7 @@ static int tx_policy_put(lua_State *L)
     }
     luaL_argcheck(L, h.restored >= -1 && h.restored < f.version, ARG_RESTORED,
                   "an earlier version expected");
+    former_policy_keep(L, vm_store(L), f.version, do_effect);
     do_effect(L, &f);
     h.version = f.version;
     write_history(L, &h);

@@ -254,6 +254,9 @@ static const struct places *remove_tickets(lua_State *L, struct effect f,
         if (is_free && vm_order(L, f.id)->price > lowest) {
             party_keep_free(L, f.id);
         }
+        if (is_free) { /* It stays free under any policy. */
+            party_forget_refusal(L);
+        }
     }
     return lost_places(L, f.id, before);
 }
@@ -411,6 +414,7 @@ static int finish(lua_State *L, int final_status, const char *method)
     int usage = is_customers && !options.force ? push_used_value(L, id) : 0;
     const struct places *selected = NULL; /* The seats that the caller wants to remove. */
     const struct places *removed = NULL;  /* The removed seats, or NULL if the whole order ends. */
+    party_forget_refusal(L);
     if (has_seats) {
         tickets_put_first(L, FINISH_ORDER, FINISH_SEATS);
         o = vm_order(L, id);
@@ -436,6 +440,9 @@ static int finish(lua_State *L, int final_status, const char *method)
     if (before != NULL) {
         split_party_reprice(L, before, id, SPAN_EMPTY, order_fees, &refundable_before);
         party = lua_gettop(L);
+    }
+    if (!options.force) {
+        party_require_prices(L);
     }
     int64_t spent = items_spent(L, id), used = spent + used_value(L, usage);
     int64_t fees_kept = purchase_save_refund(L, id, &refundable_before, selected,
@@ -630,7 +637,9 @@ static int tx_split(lua_State *L)
     /* Split the order, and then run the rules on both parts. Undo the split if a rule fails. */
     size_t savepoint = store_tx_mark(vm_store(L));
     hold_fees_keep(L, ORDER_ARG, SEATS_ARG);
+    party_forget_refusal(L);
     divide_order(L, &f, moved, before);
+    party_require_prices(L);
     if (enabled[OPTION_RULES] && (push_split_rejection(L, id) || push_split_rejection(L, f.id2))) {
         store_tx_undo_to(vm_store(L), savepoint);
         return lua_error(L);

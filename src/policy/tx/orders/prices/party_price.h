@@ -84,11 +84,18 @@ void party_quote(lua_State *L, int order, const struct places *party, struct quo
 void party_quote_swapped(lua_State *L, int order, const struct places *party,
                          const struct places *before, struct quote *out);
 /* Like party_quote() for the tickets `before` and `after` a change, but under the policy `version`.
- * The active policy stands in for one that is no longer stored, does not load, or lacks a ruleset.
- * With `is_whole`, the lists already have the tickets of all parts. [-0, +4] */
+ * If an earlier version cannot make the quotes, they have no places, and party_require_prices()
+ * refuses the change. Only --override lets the active policy stand in. With `is_whole`, the lists
+ * already have the tickets of all parts. [-0, +n] */
 void party_quote_change(lua_State *L, int order, uint32_t version, const struct places *before,
                         const struct places *after, bool is_whole, struct quote *old_quote,
                         struct quote *new_quote);
+/* A change that may be refused calls the first function before it reprices orders, and the second
+ * afterwards. That raises CONFLICT if party_quote_change() has lacked the prices of an earlier
+ * version in between. It never stops work without a request, or what follows from a forced change.
+ * The tickets then keep their prices. [-0, +0] */
+void party_forget_refusal(lua_State *L);
+void party_require_prices(lua_State *L);
 /* Returns true if the policy defines the ruleset of each ticket's event, and at least one of those
  * rulesets has a price function or a charges function. */
 bool party_is_priced(lua_State *L, const struct places *party);
@@ -139,8 +146,8 @@ void party_reprice(lua_State *L, struct span id, const struct quote *old_quote,
 
 /* Reprices a held or booked order after some of its tickets were removed. `before` has the order's
  * previous tickets, and `adjustment` is its previous price_adjustment(). The quotes are those of
- * split_party_policy(). If the price function fails, the remaining tickets keep their prices,
- * because releasing seats must never fail. [-0, +0] */
+ * split_party_policy(). If the price function fails, the remaining tickets keep their prices.
+ * [-0, +0] */
 void party_reprice_remaining(lua_State *L, struct span id, struct places *before,
                              int64_t adjustment, enum reprice_cause cause);
 /* Returns how many of an order's tickets are not free (terms_is_free). [-0, +0] */

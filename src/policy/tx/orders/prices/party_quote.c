@@ -7,6 +7,7 @@
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/orders/prices/split_party.h"
 #include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
 
 /* Returns the event's ruleset, or NULL if the event is gone or the active policy does not define
  * its ruleset. Older versions of Usher could deploy a policy that lacks an event's ruleset, and it
@@ -14,7 +15,9 @@
 static const struct ruleset *known_ruleset(lua_State *L, uint32_t event)
 {
     const struct event *ev = store_event_number(vm_store(L), event);
-    bool is_known = ev != NULL && ruleset_exists(vm_policy(vm_of(L)), ev->ruleset);
+    const struct policy *p = vm_of(L);
+    bool is_known =
+        ev != NULL && (vm_policy(p) != &p->active || ruleset_exists(&p->active, ev->ruleset));
     return is_known ? ruleset_of(L, ev) : NULL;
 }
 
@@ -119,17 +122,106 @@ static int sold_quotes_entry(lua_State *L)
     return 4;
 }
 
-/* Loads an earlier version of the policy, and returns whether it can price `party`. An event may
- * have got a ruleset since that this version lacks. */
-static bool load_former_for(lua_State *L, uint32_t version, const struct places *party)
+/* Pushes the four results of sold_quotes_entry() or an error, and returns the status. */
+static int try_quotes(lua_State *L, int order, struct sold_quotes *quotes, bool is_former)
 {
     struct policy *p = vm_of(L);
-    bool is_usable = version != p->active.version && p->former.load(L, version);
-    for (uint32_t i = 0; i < party->count && is_usable; i++) {
-        const struct event *ev = store_event_number(vm_store(L), party->place[i].event);
-        is_usable = ev != NULL && ruleset_exists(&p->former.loaded, ev->ruleset);
+    lua_pushcfunction(L, sold_quotes_entry);
+    lua_pushvalue(L, order);
+    lua_pushlightuserdata(L, quotes);
+    p->former.epoch = is_former ? p->epoch : 0;
+    int status = lua_pcall(L, 2, 4, 0);
+    p->former.epoch = 0;
+    return status;
+}
+
+static bool has_charges(const struct ruleset *set)
+{
+    return set->charges != NULL || set->charges_function != LUA_NOREF;
+}
+
+/* Returns whether all rulesets that the policy's author has defined have the prices and charges of
+ * the default ruleset. */
+static bool prices_alike(lua_State *L, const struct loaded_policy *policy)
+{
+    const struct ruleset *main_set = &policy->sets[0];
+    bool is_alike = true;
+    for (size_t i = 1; i < policy->sets_count && is_alike; i++) {
+        const struct ruleset *set = &policy->sets[i];
+        lua_rawgeti(L, LUA_REGISTRYINDEX, main_set->price);
+        lua_rawgeti(L, LUA_REGISTRYINDEX, set->price);
+        bool has_same_charges =
+            set->inherits_charges || !(has_charges(set) || has_charges(main_set));
+        is_alike = strcmp(set->name, PRODUCTIONS_RULESET) == 0 ||
+                   (lua_rawequal(L, -1, -2) && has_same_charges);
+        lua_pop(L, 2);
     }
-    return is_usable;
+    return is_alike;
+}
+
+/* Makes the quotes under an earlier policy version, and returns NULL with their four results at the
+ * top of the stack. Otherwise it returns the cause, which may live on the stack. [-0, +n] */
+static const char *quote_former(lua_State *L, int order, uint32_t version,
+                                struct sold_quotes *quotes)
+{
+    struct former_policy *former = &vm_of(L)->former;
+    const char *cause = former->load(L, version);
+    if (cause != NULL) {
+        return cause;
+    }
+    /* An event may have got a new ruleset since, and nothing records which one it had. */
+    for (uint32_t i = 0; i < quotes->before->count; i++) {
+        const struct event *ev = store_event_number(vm_store(L), quotes->before->place[i].event);
+        if (ev != NULL && !ruleset_exists(&former->loaded, ev->ruleset) &&
+            !prices_alike(L, &former->loaded)) {
+            vm_push_span(L, ev->ruleset);
+            return lua_pushfstring(L, "lacks the event's ruleset '%s'", lua_tostring(L, -1));
+        }
+    }
+    if (try_quotes(L, order, quotes, /*is_former=*/true) == LUA_OK) {
+        return NULL;
+    }
+    if (lua_istable(L, -1)) { /* A rejection is no failure of the policy. */
+        lua_error(L);
+    }
+    size_t len;
+    return lua_pushfstring(L, "fails to price it: %s", sandbox_tostring(L, -1, &len));
+}
+
+static bool was_sold_with_prices(lua_State *L, const struct order *o, const struct places *tickets)
+{
+    bool has_prices = store_order_field(vm_store(L), o, ORDER_CHARGES).len > 0;
+    for (uint32_t i = 0; i < tickets->count && !has_prices; i++) {
+        has_prices = tickets->place[i].price != 0;
+    }
+    return has_prices;
+}
+
+/* Returns whether the request has --override. The audit trail then names the version. */
+static bool is_overridden(lua_State *L, uint32_t version)
+{
+    vm_push_builtin_function(L, "features.access.overrides", "skips");
+    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->tx);
+    lua_createtable(L, 0, 1);
+    lua_pushfstring(L, "prices of policy version %I", (lua_Integer)version);
+    lua_setfield(L, -2, "name");
+    lua_call(L, 2, 1);
+    bool skips = lua_toboolean(L, -1);
+    lua_pop(L, 1);
+    return skips;
+}
+
+static void note_refusal(struct policy *p, struct span id, uint32_t version, const char *cause)
+{
+    bool is_guest = p->user != NULL && p->user->guest != NULL; /* The cause can quote the code. */
+    struct error *e = &p->former.refusal;
+    error_clear(e);
+    (void)error_set(e, ERR_CONFLICT, "order %.*s was sold under policy version %u, which %s",
+                    SPAN_ARG(id), version, is_guest ? "cannot price this change" : cause);
+    error_hint(e, "%s",
+               is_guest ? "ask the box office to make the change"
+                        : "to use the active policy's prices instead, a manager can run cancel or "
+                          "split with --override REASON");
 }
 
 void party_quote_change(lua_State *L, int order, uint32_t version, const struct places *before,
@@ -138,14 +230,32 @@ void party_quote_change(lua_State *L, int order, uint32_t version, const struct 
 {
     struct policy *p = vm_of(L);
     struct sold_quotes quotes = { before, after, is_whole, old_quote, new_quote };
-    lua_pushcfunction(L, sold_quotes_entry);
-    lua_pushvalue(L, order);
-    lua_pushlightuserdata(L, &quotes);
-    p->former.epoch = load_former_for(L, version, before) ? p->epoch : 0;
-    int status = lua_pcall(L, 2, 4, 0);
-    p->former.epoch = 0;
-    if (status != LUA_OK) {
+    if (version != p->active.version) {
+        const char *cause = quote_former(L, order, version, &quotes);
+        if (cause == NULL) {
+            return;
+        }
+        bool needs_prices = was_sold_with_prices(L, object_order(L, order), before);
+        if (!needs_prices || !is_overridden(L, version)) {
+            if (needs_prices) {
+                note_refusal(p, order_id(object_order(L, order)), version, cause);
+            }
+            *old_quote = *new_quote = (struct quote){};
+            return;
+        }
+    }
+    if (try_quotes(L, order, &quotes, /*is_former=*/false) != LUA_OK) {
         lua_error(L);
+    }
+}
+
+void party_forget_refusal(lua_State *L) { vm_of(L)->former.refusal.code = 0; }
+
+void party_require_prices(lua_State *L)
+{
+    const struct policy *p = vm_of(L);
+    if (p->former.refusal.code != 0 && p->call != NULL && !p->billing.is_forced) {
+        vm_reject(L, &p->former.refusal);
     }
 }
 
