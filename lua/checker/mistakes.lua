@@ -301,10 +301,15 @@ check("assign", function(e)
         :format(text_of(e.of.of) or name:lower())
 end)
 
--- A bare number means seconds in some places and milliseconds in others.
-local DURATION_KEYS = { hold_ttl = "seconds", hold_max = "seconds", wait_ttl = "seconds", ttl = "seconds",
-    every = "seconds", timeout = "seconds", hold = "milliseconds", delay = "milliseconds" }
-local DURATION_FUNCTIONS = { sleep = "seconds", every = "seconds", repeat_after = "milliseconds" }
+-- These places accept a bare number as seconds, which readers can take for milliseconds.
+local DURATION_KEYS = { every = "seconds", timeout = "seconds" }
+local DURATION_FUNCTIONS = { sleep = "seconds", every = "seconds" }
+-- These reject it, but only when the line runs.
+local NEEDS_UNIT = { ttl = "s", hold = "ms", delay = "ms" }
+
+local function lacks_unit(form, name, unit, value)
+    return unit and type(value) == "number" and (form .. ' needs a unit: write "%s%s"'):format(name, value, value, unit)
+end
 
 local function without_unit(form, name, unit, value)
     return unit and type(value) == "number" and value ~= 0
@@ -312,12 +317,16 @@ local function without_unit(form, name, unit, value)
 end
 
 check("assign", function(e)
-    return e.of.kind == "field" and without_unit("%s = %s", e.of.name, DURATION_KEYS[e.of.name], constant(e.value))
+    if e.of.kind ~= "field" then return nil end
+    local name, value = e.of.name, constant(e.value)
+    return without_unit("%s = %s", name, DURATION_KEYS[name], value)
+        or value ~= 0 and lacks_unit("%s = %s", name, NEEDS_UNIT[name], value)
 end)
 
 check("call", function(e)
     local first = e.operands[e.of.is_method and 2 or 1]
     return without_unit("%s(%s)", e.of.name, DURATION_FUNCTIONS[e.of.name], constant(first))
+        or e.of.name == "repeat_after" and lacks_unit("%s(%s)", e.of.name, "ms", constant(first))
 end)
 
 check("assign", function(e, facts)

@@ -107,7 +107,7 @@ end
 --- seats lack a requested wheelchair space, or include wheelchair or companion seats although none were requested.
 ---@param tx Tx
 ---@param wanted Place[] The requested seats. They must not include standing tickets.
----@param request { customer: string, hold?: integer, metadata?: string, order?: Order, leaves?: Place[] } `leaves`
+---@param request { customer: string, hold?: string, metadata?: string, order?: Order, leaves?: Place[] } `leaves`
 --- lists the seats that the order gives up in a move.
 ---@return Seat[]|nil
 function M.find(tx, wanted, request)
@@ -222,7 +222,7 @@ end
 ---@field gains Place[] The seats and standing tickets that the request adds.
 ---@field leaves? Place[]
 ---@field order? Order
----@field hold? integer For a new hold, its duration in milliseconds.
+---@field hold? string For a new hold, its duration.
 ---@field metadata? string
 ---@field home? Event The event whose seats and areas need no "EVENT:" prefix.
 

@@ -1,7 +1,6 @@
 --- Completes the `ask` that the C engine builds for rules and price functions, and restricts it to one event.
 local any_next = require("base.codecs").any_next
 local answers = require "engine.answers"
-local behaviours = require "base.behaviours"
 local did_you_mean = require "base.did_you_mean"
 local stages = require "engine.stages"
 
@@ -16,7 +15,7 @@ local M = {}
 --- waiting room; they have no seats. For `scan` and `reenter`, `seats` has only the tickets that are checked in.
 ---@field command string The name of the command that made the request.
 ---@field event Event The event being evaluated. Rules run once for each event that the request affects. In a
---- price function, it is nil for an order with several events, unless the policy or plugin has `usher = "0.4"`.
+--- price function, it is the ticket's event.
 ---@field seats Place[] All seats and standing tickets that the order will have at this event. In a `charges` function,
 --- they can be at several events, so take the event from that function's third parameter.
 ---@field size integer The number of tickets in `seats`. For `wait`, the number that the customer waits for.
@@ -217,18 +216,13 @@ end
 
 local priced_ask, restricted_ask -- The last argument and result below, because an event's tickets are priced in a row.
 
---- Returns the request as a price function for Usher 0.4 sees it: restricted to the event of `place`, as for a rule.
+--- Returns the request as a price function sees it: restricted to the event of `place`, as for a rule.
 function M.for_place(ask, place)
     if not M.spans_events(ask) then return ask end
     if ask ~= priced_ask or place.event ~= restricted_ask.event then
         priced_ask, restricted_ask = ask, M.for_event(ask, place.event)
     end
     return restricted_ask
-end
-
---- Returns the request for the policy's price function. An older policy's prices may depend on `ask.event` being nil.
-function M.for_price(tx, ask, place)
-    return behaviours.has(tx:settings().usher, "ask_per_event") and M.for_place(ask, place) or ask
 end
 
 --- Returns the request with which one standing ticket is priced. In it, that ticket's answers are the first of its

@@ -10,7 +10,7 @@ local stand_ins = require "engine.stand_ins"
 
 local M = {}
 
--- The folders of the modules that copies of the built-in commands require.
+-- The folders of Usher's own modules, which a bundle may require although they can change with any release.
 local INTERNAL = { base = true, engine = true, features = true }
 
 --- What to do instead of using a global that the sandbox lacks.
@@ -78,19 +78,6 @@ end
 ---@field prefix? string The text before each file's path in error messages.
 ---@field globals? table Globals in addition to those of the VM. The value false hides one.
 
--- For each file of the installed plugins, by its name in error messages: the plugin's `usher`, or false.
-local plugin_versions = {}
-
---- Returns the version of Usher that the bundle with a file declares, if any.
----@param file string The file's name in error messages.
----@param policy table The active policy.
----@return string|false|nil
-function M.declared_version(file, policy)
-    local version = plugin_versions[file]
-    if version == nil then return policy.usher end
-    return version
-end
-
 --- Runs the main file of a bundle and returns its result.
 ---@param options BundleOptions
 ---@param main string The path of the main file.
@@ -135,9 +122,6 @@ function M.run(options, main)
     end }))
     local module_name = main:gsub("%.lua$", "")
     local result = chunks.compile(files[main], prefix .. main, env)(module_name)
-    if prefix ~= "" and type(result) == "table" then
-        for file in pairs(files) do plugin_versions[prefix .. file] = result.usher or false end
-    end
     if declared.schema and type(result) == "table" then result.declared_settings = declared end
     return result
 end

@@ -1,6 +1,5 @@
 --- Applies a policy's `charges` function to an order with several events.
 local asks = require "engine.asks"
-local behaviours = require "base.behaviours"
 local charges = require "engine.charges"
 
 local M = {}
@@ -96,15 +95,13 @@ end
 --- every event applies once to the whole order, unless it has `per = "event"`. It computes the other charges from the
 --- tickets of their event alone.
 ---@param f fun(tx: Tx, ask: Ask, event: Event): Charge[]|nil
----@param asks_each_event boolean Whether `f` also sees each event alone if its results for the whole order agree.
 ---@return fun(tx: Tx, ask: Ask, event: Event): Charge[]|nil
-function M.wrap(f, asks_each_event)
+function M.wrap(f)
     local function wrapper(tx, ask, event)
         if not rawget(ask, "events") then return tied_to(event, f(tx, ask, event)) end
         local prices = rawget(ask, "place_prices")
         if not prices then -- The events do not share their charges, so C asks for each of them.
-            local is_restricted = behaviours.has(tx:settings().usher, "ask_per_event")
-            return f(tx, is_restricted and restricted(ask, event, ask.price) or ask, event)
+            return f(tx, restricted(ask, event, ask.price), event)
         end
         local events, price_at = {}, {}
         for i, place in ipairs(ask.seats) do
@@ -114,7 +111,6 @@ function M.wrap(f, asks_each_event)
         local lists, invalid = results(tx, f, events, function() return ask end)
         if not lists then return invalid end
         local common, is_all = intersect(lists)
-        if is_all and not asks_each_event then return common end
         lists, invalid = results(tx, f, events, function(k) return restricted(ask, events[k], price_at[events[k]]) end)
         return lists and merge(common, events, lists, is_all) or invalid
     end

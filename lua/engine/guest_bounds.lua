@@ -4,16 +4,6 @@ local M = {}
 
 local NUMBERS, NONE = { int = true, money = true }, {}
 
-local older = setmetatable({}, { __mode = "k" }) -- The `guest` tables of code that was written before version 0.5.
-
---- Lets guests pass any number to these commands, unless they declare bounds.
----@param commands any[] The definitions, which may not have been validated yet.
-function M.exempt(commands)
-    for _, command in ipairs(commands) do
-        if type(command) == "table" and type(command.guest) == "table" then older[command.guest] = true end
-    end
-end
-
 local numbers_by_command = setmetatable({}, { __mode = "k" })
 
 --- Lists a command's numeric arguments and options. `field` is their name in `req`.
@@ -41,8 +31,7 @@ end
 
 local function check_number(guest, number, given)
     local name = number.name
-    local bounds = (guest.bounds or NONE)[name] or not older[guest] and NONE
-    if not bounds then return end
+    local bounds = (guest.bounds or NONE)[name] or NONE
     local min, max = bounds.min or 0, bounds.max or math.maxinteger
     for _, value in ipairs(type(given) == "table" and given or { given }) do
         if (value < min or value > max) and value ~= number.default then

@@ -1,6 +1,5 @@
 --- Goes round the keys with a prefix, for timed work that runs once a minute and may have too many for one call.
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 
 local M = {}
 
@@ -12,14 +11,14 @@ local PAGE = 200
 ---@param cursor_key string Holds the last key of an unfinished round.
 ---@param visit fun(key: string)
 function M.continue(tx, prefix, cursor_key, visit)
-    local has_cursor, cursor = capabilities.has(tx, "key_sweeps"), tx:get(cursor_key)
+    local cursor = tx:get(cursor_key)
     local after = cursor
     repeat
         local keys = tx:keys(prefix, after, PAGE)
         for _, key in ipairs(keys) do
             visit(key)
-            if budget.is_spent(tx, has_cursor and "side" or "page") then
-                if has_cursor then tx:set(cursor_key, tx:keys(prefix, key, 1)[1] and key) end
+            if budget.is_spent(tx, "side") then
+                tx:set(cursor_key, tx:keys(prefix, key, 1)[1] and key)
                 return
             end
         end

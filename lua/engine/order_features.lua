@@ -32,7 +32,6 @@ local feature_files = require "base.feature_files"
 ---@field update_lock fun(tx: Tx, order: Order) Runs when the deadline of a hold with a `payment_lock` has changed.
 ---@field follow_start fun(tx: Tx, event: Event) Runs when an event's holds have followed a change of its start.
 ---@field makes_refunds fun(queue: string): boolean? Whether the jobs of a queue ask a payment provider for refunds.
----@field ignores_own_confirm fun(tx: Tx): boolean? Whether a payment must not run the policy's own `confirm`.
 
 --- The balances behind a prepaid payment method (base/payment_methods.lua).
 ---@class OrderCards

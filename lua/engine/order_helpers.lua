@@ -1,8 +1,5 @@
 --- Helpers for the built-in transaction commands. They reject invalid requests, work with an order's seats and standing
 --- tickets (its "places"), and paginate lists.
----
---- Do not change the names or the behavior of these functions. A deployed policy may contain its own copy of a built-in
---- command, and that copy still calls this module after Usher is upgraded.
 local budget = require "engine.budget"
 local codecs = require "base.codecs"
 local policy = require "engine.policy"
@@ -69,10 +66,6 @@ function M.check_deadline(tx, until_ms)
         deny { code = "BADARG", message = "--until must be in the future, and at most two years ahead" }
     end
 end
-
---- The option `--email` of the command `forget`. Copies of released commands read it here.
-M.FORGET_EMAIL = { "email", "string", secret = true, means = "email", meta = "ADDRESS", runs = "usher:forget-email",
-    help = "erase the person who has this email address" }
 
 --- The option `--override`. A command that lists this option must also pass its function to `wrap` in
 --- features/access/overrides.lua, which implements the option.
@@ -183,7 +176,7 @@ end
 --- request if the order lacks any of `given`.
 ---@param order Order
 ---@param given Place[]
----@return table[] rest The remaining seats and standing tickets, in the form that tx:reseat accepts.
+---@return table[] rest The remaining seats and standing tickets, in the form that tx:move accepts.
 ---@return table[] found The removed seats and standing tickets, with the ticket types that they have in the order.
 function M.without(order, given)
     local places, found = order.seats, {}
@@ -261,7 +254,7 @@ function M.party(count, words)
     return count, types
 end
 
---- Pairs each seat with one of a party's ticket types, in the form that tx:take accepts. The type "" means no type.
+--- Pairs each seat with one of a party's ticket types, in the form that tx:book accepts. The type "" means no type.
 --- If there are more seats than types, the types are used again from the start. A party that attends several events
 --- thus gets the same types at each event, provided that `seats` is grouped by event.
 ---@param seats Seat[]
@@ -277,7 +270,7 @@ function M.with_types(seats, types)
     return out
 end
 
--- Returns the `seats` argument of tx:take for `count` tickets in a standing area, with one entry per ticket type.
+-- Returns the `seats` argument of tx:book for `count` tickets in a standing area, with one entry per ticket type.
 local function area_places(area, count, types)
     if not types then return { { area = area, count = count } } end
     local out, by_type = {}, {}
@@ -291,7 +284,7 @@ local function area_places(area, count, types)
     return out
 end
 
---- Finds the standing areas that could fit `count` people, and returns for each a list that can be passed to tx:take as
+--- Finds the standing areas that could fit `count` people, and returns for each a list that can be passed to tx:book as
 --- `seats`. This complements tx:best, which considers only numbered seats. Areas with enough free capacity come first,
 --- followed by areas that may be overbooked.
 ---@param event Event
@@ -339,14 +332,14 @@ end
 
 --- Tries to create an order with each list of seats in `choices`, and returns the first order that succeeds.
 ---@param choices table[][] The values to try as `seats`.
----@param ask table The other arguments of tx:take.
+---@param ask table The other arguments of tx:book. With `ttl`, the order is a hold.
 ---@return Order|nil
 ---@return Denial|nil denial If all choices were rejected, the last rejection.
 function M.take_first(tx, choices, ask)
     local ok, result -- The result is the order on success, and otherwise the error.
     for _, seats in ipairs(choices) do
         ask.seats = seats
-        ok, result = pcall(tx.take, tx, ask)
+        ok, result = pcall(ask.ttl and tx.hold or tx.book, tx, ask)
         if ok then return result end
         if type(result) ~= "table" then error(result, 0) end -- This is a bug in a rule, not a rejection.
     end
@@ -354,17 +347,6 @@ function M.take_first(tx, choices, ask)
 end
 
 local PAGE = 500
-
---- Calls `visit` for every event.
----@param visit fun(event: Event)
-function M.each_event(tx, visit)
-    local after
-    repeat
-        local page = tx:events(after, PAGE)
-        for _, event in ipairs(page) do visit(event) end
-        after = page[#page]
-    until #page < PAGE
-end
 
 --- Deletes the keys that start with a prefix, and stops when half of the transaction's budget is used. Returns whether
 --- all of them were deleted.

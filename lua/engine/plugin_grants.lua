@@ -4,7 +4,7 @@ local shapes = require "base.shapes"
 
 local M = {}
 
---- The kinds of permission of the methods in granting.lua, which only a plugin for Usher 0.4 can declare.
+--- The kinds of permission of the methods in granting.lua.
 M.KINDS = { ["hold-items"] = true, keep = true, ["issue-codes"] = true, ["make-secrets"] = true, login = true,
     items = true }
 

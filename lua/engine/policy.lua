@@ -350,6 +350,9 @@ end
 ---@return integer ms
 local function duration_of(spec, key, default, what, level)
     if spec[key] == nil then return default end
+    if type(spec[key]) == "number" then
+        raise(level + 1, '%s: %s = %s needs a unit: write "%ss"', what, key, spec[key], spec[key])
+    end
     local ms = M.duration(spec[key])
     if not ms or ms == 0 then
         raise(level + 1, "%s: %s is not a duration such as \"15m\"", what, key)
@@ -509,7 +512,7 @@ end
 function M.policy(spec)
     -- The number 2 in the calls below is a stack level. It makes errors point at the line in the user's policy.lua.
     if type(spec) ~= "table" then error("policy: a table is expected", 2) end
-    local version_error = spec.usher ~= nil and require("base.behaviours").problem(spec.usher, "policy")
+    local version_error = spec.usher ~= nil and require("base.release").problem(spec.usher, "policy")
     if version_error then raise(2, "policy: usher = %s", version_error) end
     local ruleset_keys, policy_keys = known_keys()
     check_features("policy", spec, policy_keys, 2)

@@ -17,7 +17,6 @@ local M = {}
 ---@field per? "order"|"ticket" Whether it is asked once, which is the default, or for each ticket.
 ---@field required? boolean Guests cannot book without an answer. A required `bool` must be true.
 ---@field default? string|integer|boolean The answer that rules and prices see if there is none.
----@field choices? (string|{ [1]: string, label: Label })[] An [older form](older-forms.md) of the list of choices.
 ---@field min? integer|string The lowest amount in minor units, or the earliest date as `"YYYY-MM-DD"`.
 ---@field max? integer|string The highest amount, the latest date, or the most characters of a text.
 ---@field show? fun(tx: Tx, event: Event): boolean Returns whether an event has this question. By default, all do.
@@ -111,7 +110,7 @@ local READ_LIMITS = {
         end
     end,
     choice = function(question, spec)
-        question.choices = read_choices(spec.choices or spec[2])
+        question.choices = read_choices(spec[2])
         if not question.choices then return ("choices must list 1 to %d different strings"):format(CHOICES_MAX) end
     end,
     amount = function(question, spec)
@@ -133,25 +132,24 @@ local READ_LIMITS = {
 M.LABEL = shapes.where('text in UTF-8, or translations such as { en = "Meal", de = "Essen" }', M.is_label)
 
 local QUESTION = shapes.record({ true, true, label = M.LABEL, help = M.LABEL, per = shapes.one_of("order", "ticket"),
-    required = shapes.boolean, show = shapes.of "function", default = true, choices = true, min = true, max = true },
+    required = shapes.boolean, show = shapes.of "function", default = true, min = true, max = true },
     { inherits = true })
 
 -- Validates the keys that all types of question share. Returns an error message, or nil if they are valid.
 local function common_error(spec, question_type)
+    if not question_type then return "the type must be string, money, date, bool or a list of choices" end
     local problem = shapes.problem(QUESTION, spec)
     if problem then return problem end
     local name = spec[1]
     if type(name) ~= "string" or #name > 40 or not name:find "^%l[%l%d_]*$" or name == "tickets" then
         return "the name must have up to 40 lowercase letters, digits and underscores, and must not be 'tickets'"
     end
-    if not EXPECTED[question_type] then return "the type must be string, money, date, bool or a list of choices" end
-    if type(spec[2]) == "table" and spec.choices then return "the choices are given twice" end
 end
 
 -- The types that arguments and settings also have, with the names by which responses and the shop know them.
-local SHOWN_TYPES = { string = "text", money = "amount", bool = "checkbox" }
+local SHOWN_TYPES = { string = "text", money = "amount", bool = "checkbox", date = "date" }
 
-local function shown_type(spec) return type(spec[2]) == "table" and "choice" or SHOWN_TYPES[spec[2]] or spec[2] end
+local function shown_type(spec) return type(spec[2]) == "table" and "choice" or SHOWN_TYPES[spec[2]] end
 
 -- Returns a validated question, or nil and an error message.
 local function read_question(spec)
@@ -162,7 +160,7 @@ local function read_question(spec)
         per = spec.per or "order", required = spec.required or false, default = spec.default, show = spec.show }
     problem = READ_LIMITS[question.type](question, spec)
     -- The call above copied the keys that apply to this type of question from `spec` to `question`. Reject the others.
-    for _, key in ipairs { "choices", "min", "max" } do
+    for _, key in ipairs { "min", "max" } do
         if spec[key] ~= nil and question[key] == nil then
             problem = problem or ("a question of type %s has no %s"):format(
                 question.type == "choice" and "choice" or spec[2], key)

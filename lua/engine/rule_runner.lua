@@ -11,7 +11,7 @@ local retyped = require "engine.retyped"
 local stages = require "engine.stages"
 local suggestions = require "engine.suggestions"
 
-local M = { complete = asks.complete, ask_for_place = asks.for_place, price_ask = asks.for_price,
+local M = { complete = asks.complete, ask_for_place = asks.for_place,
     ticket_ask = asks.for_ticket }
 
 --- Returns true if the user of the request `ask` has a role that the rule exempts.

@@ -99,7 +99,7 @@ local function has_price(tx, ask)
         local price = tx:settings(place.event).price
         if price then
             if grants.has_type(place.type) then place = place.seat or place end -- Priced as a standard ticket.
-            local ok, result = pcall(price, tx, asks.for_price(tx, ask, place), place)
+            local ok, result = pcall(price, tx, asks.for_place(ask, place), place)
             -- An error value that is a table is a rejection of the request. Any other error is a bug, so rethrow it.
             if not ok and type(result) ~= "table" then error(result, 0) end
             local amount = ok and math.tointeger(result)
@@ -132,11 +132,11 @@ local function propose(denial, words)
     denial.offered = { possible = words, hint = denial.hint, own_hint = own_hint }
 end
 
--- Returns the duration of a new hold in milliseconds, or nil if the request does not create a hold.
+-- Returns the duration of a new hold, or nil if the request does not create a hold.
 local function hold_duration(tx, ask)
     -- The verb "take" creates an order. `ask.after` is the order's status after the request.
     local expires_at = ask.verb == "take" and ask.after == "held" and ask.expires_at
-    return expires_at and expires_at - tx.now or nil
+    return expires_at and expires_at - tx.now .. "ms" or nil
 end
 
 -- Searches the whole venue for an alternative to the requested seats (`ask.gains`). Returns the seats found, or nil.

@@ -45,7 +45,7 @@ local SIGNS = { EUR = "€", GBP = "£", USD = "US$", CAD = "CA$", AUD = "A$", N
 
 --- Returns the sign of a currency, such as "€".
 ---@param currency? string An ISO 4217 code, in capital letters.
----@param language? string A tag such as "pl", whose translation may have a sign of its own. It needs version 0.6.0.
+---@param language? string A tag such as "pl", whose translation may have a sign of its own.
 ---@return string|nil sign The sign, or nil if Usher knows none.
 function M.sign(currency, language)
     for code, sign in labels.say(formats.signs, language):gmatch "(%u%u%u) +([^, ]+)" do
@@ -66,7 +66,7 @@ function M.localized(amount, currency, language)
     return minus .. labels.say(formats.amount, language, { sign = sign, number = number:gsub("%.", mark) })
 end
 
---- Formats an IBAN in groups of four characters, as it is printed. It needs version 0.5.0.
+--- Formats an IBAN in groups of four characters, as it is printed.
 ---@param iban string The IBAN, with or without spaces.
 ---@return string text The formatted IBAN.
 function M.iban(iban) return (iban:gsub(" ", ""):gsub("%w%w%w%w", "%0 "):gsub(" $", "")) end
@@ -190,7 +190,7 @@ function M.kept(order)
     return order.balance + order.paid - (is_live and math.max(order.price, 0) or 0)
 end
 
---- Returns whether staff have added a line, such as goodwill or a manager's price. It needs version 0.8.0.
+--- Returns whether staff have added a line, such as goodwill or a manager's price.
 ---@param line table A line of a bill, or a charge of an order's terms.
 ---@return boolean is_from_staff Whether its source is a member of staff.
 function M.is_from_staff(line) return line_sources.is_from_staff(line) end

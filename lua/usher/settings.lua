@@ -23,8 +23,11 @@ local function resolve(specs, values)
     if not resolved then
         error(problem .. "; give it a default, or a valid value with `set-policy-settings` or in setting_values.lua", 3)
     end
-    for _, field in ipairs(schema) do -- A policy's options read a number as seconds, so a duration stays text.
-        if field.type == "duration" then resolved[field.name] = values[field.name] or field.default end
+    for _, field in ipairs(schema) do -- A policy's options need a duration as text.
+        if field.type == "duration" then
+            local given = values[field.name] or field.default
+            resolved[field.name] = type(given) == "number" and given .. "s" or given
+        end
     end
     return setmetatable(resolved, { __index = function(_, name)
         local field, unknown = schemas.find(schema, tostring(name))

@@ -1,5 +1,5 @@
 --- The module `usher.words` gives the shipped plugins their texts in every language, including those that a venue
---- [adds](../sell/shop.md#add-a-language). A label is a table of texts by language code. It needs version 0.6.0.
+--- [adds](../sell/shop.md#add-a-language). A label is a table of texts by language code.
 ---
 ---     local words = require "usher.words"
 ---     local hello = { en = "Hello {name},", de = "Hallo {name}," }

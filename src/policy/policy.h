@@ -43,6 +43,9 @@ const char *policy_venue_zone(const struct policy *p);
 void policy_set_venue_zone(struct policy *p, const char *zone);
 /* Makes the errors of quotas name their cause to every user. Guests otherwise learn nothing. */
 void policy_explain_quotas(struct policy *p);
+/* Lets commands record payments with the method `comp`. Only Usher's own specs call this, to create
+ * the orders that earlier releases have stored. */
+void policy_accept_comps(struct policy *p, bool accepts);
 /* Resets the random number generator. Tests use this to get the same order IDs from the same seed
  * and calls. */
 void policy_reseed(struct policy *p, const uint64_t seed[2]);

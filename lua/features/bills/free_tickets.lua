@@ -1,12 +1,14 @@
---- Gives tickets away. Until every node knows free tickets, they are paid with the superseded method `comp` instead.
-local capabilities = require "engine.capabilities"
-local counter = require "engine.counter"
+--- Gives tickets away.
 local deny = require("engine.policy").deny
 local order_features = require "engine.order_features"
 local plugins = require "engine.active_plugins"
 local staff = require "features.access.staff"
 
 local M = {}
+
+--- An internal method, which is like tx:confirm, but pays any balance with the method `comp`.
+---@class (partial) Tx
+---@field confirm_free fun(self: Tx, hold: Order): Order
 
 M.OPTION = { "waive-price", "bool", help = "give them away: they cost nothing, and have no fee or tax" }
 
@@ -23,16 +25,14 @@ end
 --- Makes a hold free, except for its gift cards.
 ---@param tx Tx
 ---@param hold Order
-function M.waive(tx, hold)
-    if capabilities.has(tx, "free_tickets") then tx:waive_price(hold, {}) end
-end
+function M.waive(tx, hold) tx:waive_price(hold, {}) end
 
 --- Books a hold after `waive`. A gift card is no revenue, and is worth what was paid for it, so `comp` pays for it.
 ---@param tx Tx
 ---@param hold Order
 ---@return Order
 function M.confirm(tx, hold)
-    local price, order = hold.price, tx:confirm(hold, { method = "comp" })
+    local price, order = hold.price, tx:confirm_free(hold)
     if order.price > price then M.waive(tx, order) end -- A hook has added to it.
     return order
 end
@@ -43,7 +43,7 @@ end
 ---@param places SeatLike[] All tickets of the order.
 ---@return Order
 function M.move(tx, order, places)
-    local _ <close> = capabilities.has(tx, "free_tickets") and order_features.codes.begin_gift(order) or nil
+    local _ <close> = order_features.codes.begin_gift(order)
     return tx:move(order, places)
 end
 
@@ -51,15 +51,10 @@ end
 ---@param tx Tx
 ---@param order Order
 ---@param added SeatLike[]
----@param before { balance: integer, refund_owed: integer } The order's amounts without them.
-function M.waive_added(tx, order, added, before)
+function M.waive_added(tx, order, added)
     staff.require_role(tx, "cashier", "--waive-price")
-    if capabilities.has(tx, "free_tickets") or order.status == "held" then
-        tx:waive_price(order, { seats = added, newest = true })
-        plugins.announce(tx, order, "gift_added")
-    else
-        counter.settle_difference(tx, order, before, { method = "comp" })
-    end
+    tx:waive_price(order, { seats = added, newest = true })
+    plugins.announce(tx, order, "gift_added")
 end
 
 return M

@@ -16,9 +16,6 @@ local PRICE_TEXT = "Manager's price"
 ---@return string
 function M.source(tx) return line_sources.of_staff(tx.user.name) end
 
---- Released copies of commands call this.
-function M.need_bills() end
-
 local function check_request(req)
     if not (req.reason or ""):find "%S" or (utf8.len(req.reason) or math.huge) > REASON_CHARACTERS_MAX then
         deny { code = "BADARG",

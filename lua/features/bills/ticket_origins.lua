@@ -7,7 +7,6 @@ local plugins = require "engine.active_plugins"
 
 local M = {}
 
-local LAPSES = 1 << 12 -- A flag of a stored charge.
 
 local function tickets_of(places)
     local tickets = {}
@@ -62,18 +61,6 @@ end
 function M.begin_correction(tx, order, origins, categories)
     plugins.announce(tx, order, "correcting", { origins = origins, categories = categories })
     return order_features.begin_correction(tx, order, origins)
-end
-
---- Returns whether a booking has a line that a ticket loses when it moves to another price, such as that of a series.
---- Only users' copies of the command `move` of version 0.8.0 call it.
----@param tx Tx
----@param order Order
----@return boolean
-function M.has_lapsing_line(tx, order)
-    for _, charge in ipairs(order.status == "booked" and tx:order_field(order, "charges") or {}) do
-        if (charge.flags or 0) & LAPSES ~= 0 then return true end
-    end
-    return false
 end
 
 --- Calls `begin_correction` if a move gives tickets another type within their event and category. If they only get

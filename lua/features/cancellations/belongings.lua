@@ -1,6 +1,5 @@
 --- Keeps the waiting room and the keys of a cancelled or removed event, for as long as the event can be restored.
 local aside = require "features.removals.aside"
-local capabilities = require "engine.capabilities"
 local event_features = require "engine.event_features"
 
 local M = {}
@@ -11,7 +10,7 @@ local M = {}
 ---@param feature? string Only the keys of this feature.
 ---@return boolean done
 function M.set_aside(tx, removal, feature)
-    if capabilities.has(tx, "keys_aside") then event_features.each("suspend", tx, removal) end
+    event_features.each("suspend", tx, removal)
     return aside.put(tx, removal.event, feature)
 end
 

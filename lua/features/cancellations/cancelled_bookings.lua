@@ -2,7 +2,6 @@
 --- by a customer, whichever command or plugin makes it, notes in the order's field `cancellation` what event_orders.lua
 --- needs to restore the order.
 local cancelled_tickets = require "features.cancellations.cancelled_tickets"
-local capabilities = require "engine.capabilities"
 local collections = require "base.collections"
 local deny = require("engine.policy").deny
 local deposits = require "features.payments.deposits"
@@ -88,7 +87,6 @@ end
 ---@param newest integer
 ---@return fun(newest: integer)?
 function M.watch(tx, order, began_after, newest)
-    if not capabilities.has(tx, "uncancel") then return nil end
     local part = { at = tx.now, after = newest, began_after = began_after,
         waived = kept_money.waived_refunds(tx, order), tickets = ticket_count(order),
         deposits = deposits.sum(tx, order) }
@@ -208,7 +206,6 @@ end
 ---@param order Order
 ---@return Order
 function M.take_back(tx, order)
-    capabilities.need(tx, "uncancel", "uncancel")
     local part = (tx:order_field(order, FIELD) or {}).part
     local lacks_tickets = part and part.places and not order.seats[1]
     if order.status == "booked" and not lacks_tickets then

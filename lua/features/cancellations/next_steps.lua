@@ -4,7 +4,6 @@
 ---   \1calling-off/EVENT    the NextStep
 ---   \1call-off-due:TIME    true: when the leader takes over. All events share this key, because `cancel-production`
 ---                          leaves some waiting while it works on others, and must still report all their orders.
-local capabilities = require "engine.capabilities"
 local stored = require "features.removals.stored"
 
 local M = {}
@@ -30,7 +29,7 @@ end
 ---@param id string
 ---@param step? NextStep Nil after the last one.
 function M.expect(tx, id, step)
-    if capabilities.has(tx, "stepped_call_offs") then save(tx, id, step, tx.now + M.TAKEOVER_MS) end
+    save(tx, id, step, tx.now + M.TAKEOVER_MS)
 end
 
 --- Does one step whose client has gone. If it fails, the rest is left to the operator.

@@ -1,6 +1,5 @@
 --- Goes through an event's live orders in steps, for calling it off or removing it.
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local event_features = require "engine.event_features"
 local money_summary = require "features.payments.money_summary"
 
@@ -54,7 +53,7 @@ end
 ---@param step function
 function M.settle(tx, removal, step)
     local text = tx:settlement_of(step)
-    if text == "" or not capabilities.has(tx, "stepped_removals") then return end
+    if text == "" then return end
     removal.settlement = money_summary.add(removal.settlement, json.decode(text) --[[@as Settlement]])
 end
 

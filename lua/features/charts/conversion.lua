@@ -1,6 +1,5 @@
 --- Turns the seating plan of a request into a stored chart. Reading a stadium's plan takes seconds, so it is a
 --- computation, during which the leader serves other requests.
-local capabilities = require "engine.capabilities"
 local chart_keys = require "features.charts.stored"
 local seating_plan = require "features.charts.seating_plan"
 
@@ -48,10 +47,7 @@ function M.add(tx, id, text, req)
     local encoded, remarks, seats = tx:compute("features.charts.conversion", "convert", text, options)
     tx:chart_put(id, encoded --[[@as any]])
     local parsed = json.decode(remarks) --[[@as table]]
-    -- Earlier releases accept the caption SCREEN, so it must not fail during an upgrade.
-    local lack = parsed.front and capabilities.lack(tx, "screens", "a screen")
-    if lack then table.insert(parsed.notes, lack .. ", so the chart has a stage") end
-    M.set_front(tx, id, not lack and parsed.front or nil)
+    M.set_front(tx, id, parsed.front)
     return parsed, seats
 end
 

@@ -10,7 +10,6 @@
 ---
 --- `house-due:TIME EVENT` tells the leader when to look at an event. An outdated one does no harm.
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local key_sweep = require "engine.key_sweep"
 local stored = require "features.events.stored"
 
@@ -92,7 +91,6 @@ end
 local function due_key(event, at) return ("%s%015d %s"):format(DUE, at, event.id) end
 
 local function schedule(tx, event, at, previous)
-    if not capabilities.has(tx, "house_seat_times") then return end
     if previous and previous ~= at then tx:set(due_key(event, previous), nil) end
     local key = at and due_key(event, at)
     if key and not tx:get(key) then tx:set(key, true) end

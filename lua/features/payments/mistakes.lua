@@ -1,5 +1,4 @@
 --- Decides which ledger entries staff can have recorded by mistake, and takes such a payment back.
-local capabilities = require "engine.capabilities"
 local deny = require("engine.policy").deny
 local payment_methods = require "base.payment_methods"
 local plugins = require "engine.active_plugins"
@@ -39,7 +38,6 @@ end
 ---@return Order? order It is nil if the order has been deleted.
 ---@return LedgerEntry entry
 function M.take_back(tx, req)
-    capabilities.need(tx, "corrected_refunds", "--mistake")
     if not req.payment or req.amount or req.method or req.reference or req.owed or req.of then
         deny { code = "BADARG", message = "--mistake needs --payment, and takes no amount and no other option" }
     end

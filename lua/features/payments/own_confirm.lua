@@ -15,10 +15,7 @@ local M = {}
 --- Returns whether payments run a `confirm` of the policy.
 ---@param tx Tx
 ---@return boolean
-function M.is_used(tx)
-    if not tx:replacement "confirm" then return false end
-    return not order_features.attempts.ignores_own_confirm(tx)
-end
+function M.is_used(tx) return tx:replacement "confirm" ~= nil end
 
 --- Returns a view of `tx` in which only `payment` can pay for the booking of `order`.
 local function paying_with(tx, order, payment)

@@ -76,7 +76,7 @@ local function books(_, step, totals)
 end
 
 --- Revenue and tax come only from what someone has paid or owes. The exception is a season in which a request has named
---- the superseded method `comp` (docs/reference/older-forms.md#the-payment-method-comp).
+--- the method `comp`, which stored orders can have.
 local function revenue(_, step, memory)
     for _, word in ipairs(step.ok and step.words or {}) do
         memory.has_comp = memory.has_comp or word == "comp" or word == "--method=comp"

@@ -3,7 +3,6 @@
 ---
 ---   \1removed-key/EVENT\1KEY   the value of KEY
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local helpers = require "engine.order_helpers"
 local stored = require "features.removals.stored"
 local stored_data = require "engine.stored_data"
@@ -35,7 +34,7 @@ end
 ---@return boolean done
 function M.put(tx, id, feature)
     local function renamed(key) return prefix_of(id) .. key end
-    for _, data in ipairs(capabilities.has(tx, "keys_aside") and stored_data.with "aside" or {}) do
+    for _, data in ipairs(stored_data.with "aside") do
         local is_wanted = data.feature == (feature or data.feature)
         if is_wanted and not move_keys(tx, data.prefix .. data.aside:format(id), renamed) then return false end
     end

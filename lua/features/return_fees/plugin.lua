@@ -4,9 +4,7 @@ local function uncovered(tx, manifest, policy)
     policy = policy or tx:settings()
     local wrappers, may_cancel = policy.wrappers or {}, false
     if policy.return_fees or not (wrappers.cancel or {})[1] then return nil end
-    for _, method in ipairs(manifest.needs.tx or {}) do
-        may_cancel = may_cancel or method == "cancel" or method == "finish"
-    end
+    for _, method in ipairs(manifest.needs.tx or {}) do may_cancel = may_cancel or method == "cancel" end
     if not may_cancel then return nil end
     for _, command in ipairs(manifest.commands) do
         if wrappers[command.name] then return nil end -- The author has thought of this plugin.

@@ -4,7 +4,6 @@
 ---   \1removal-due:TIME EVENT    true: when the leader next looks at an unfinished removal
 local audit = require "features.access.audit"
 local belongings = require "features.cancellations.belongings"
-local capabilities = require "engine.capabilities"
 local deny = require("engine.policy").deny
 local event_features = require "engine.event_features"
 local event_orders = require "features.cancellations.event_orders"
@@ -74,8 +73,7 @@ local function cannot_fit(tx, req)
         tx:allow(#orders * 5) -- What listing costs, so that it takes nothing from a removal that just fits.
         table.move(orders, 1, #orders, #all + 1, all)
     until not more
-    return #all > 2 * order_steps.ORDERS_MAX and capabilities.has(tx, "stepped_removals")
-        and are_too_costly(tx, req, all)
+    return #all > 2 * order_steps.ORDERS_MAX and are_too_costly(tx, req, all)
 end
 
 local function cancel_all(tx, event, now, response)
@@ -146,7 +144,6 @@ end
 
 local function remove_in_steps(tx, req, removal, response)
     if not removal then
-        capabilities.need(tx, "stepped_removals", "removing so many orders")
         removal = removed_events.begin_removal(tx, req.event, req.now, true)
     end
     if tx.now >= (removal.removing or 0) + TAKEOVER_MS then look_again(tx, removal.event, tx.now + TAKEOVER_MS) end

@@ -20,7 +20,7 @@
 ---   waitc:EVENT:CUSTOMER   an index: the key of that customer's entry
 ---   waitc                  the range of entry numbers that the index covers; other entries are found by scanning
 ---   wait::EVENT            the cursor of the current round
----   wait                   a copy of the next entry number, for cluster members that run an older version
+---   wait                   the next entry number in the data of versions up to 0.5.0
 --- The next entry number itself is stored under a key that commands cannot access. If a policy stores its own data
 --- under `wait` or `waitc`, that data is left unchanged, and the waiting list works without those keys.
 local aside = require "features.removals.aside"
@@ -244,7 +244,7 @@ local function choices_for(tx, event, wait, metadata)
     local best = settings.best or {}
     local wheelchairs = wheelchair_spaces.needed(tx, event, wait)
     local seats, reason, rule_failure = party_search.best(tx, { event = event, customer = wait.customer,
-        count = wait.count, category = wait.category, hold = settings.wait_ttl, score = best.score,
+        count = wait.count, category = wait.category, hold = settings.wait_ttl .. "ms", score = best.score,
         orphans = best.orphans, types = wait.types, metadata = metadata }, wheelchairs)
     if seats and not wheelchair_spaces.are_unwanted(tx, seats, wait) then
         return { helpers.with_types(seats, wait.types) }
@@ -263,8 +263,8 @@ end
 local function offer(tx, event, wait, is_present)
     local metadata = metadata_of(wait)
     local choices, no_room = choices_for(tx, event, wait, metadata)
-    local order = helpers.take_first(tx, choices, { customer = wait.customer, hold = tx:settings(event).wait_ttl,
-        metadata = metadata })
+    local order = helpers.take_first(tx, choices,
+        { customer = wait.customer, ttl = tx:settings(event).wait_ttl .. "ms", metadata = metadata })
     if not order then return nil, no_room end
     local deadline = not is_present and offer_time.deadline(tx, event)
     if deadline and deadline > order.expires_at then tx:extend(order, deadline, { rules = false }) end
@@ -282,7 +282,7 @@ local function refusal_of(tx, event, wait)
     local choices, _, refusal = choices_for(tx, event, wait, metadata)
     for _, seats in ipairs(choices) do
         local allowed, denial = tx:judge { verb = "take", customer = wait.customer, seats = seats, price = true,
-            hold = tx:settings(event).wait_ttl, metadata = metadata }
+            hold = tx:settings(event).wait_ttl .. "ms", metadata = metadata }
         if allowed then return nil, true end
         refusal = type(denial) == "table" and denial.message or refusal
     end

@@ -2,7 +2,7 @@
 local rules = require "usher.rules"
 
 return policy {
-    name = "airline", usher = "0.4",
+    name = "airline",
     hold_ttl = "20m", hold_max = "1h", late_confirm = true,
     rules = {
         -- With `seats = true`, a cabin's limit also counts the passengers who already have an assigned seat.

@@ -8,7 +8,7 @@ local half_day = rule {
 }
 
 return policy {
-    name = "desks", usher = "0.5",
+    name = "desks",
     rules = { rules.max_per_customer(1), rules.window { to = "+30m" }, half_day },
     price = rules.price_zones { default = 400, window = 600 }, -- Per slot.
 }

@@ -2,7 +2,7 @@
 local rules = require "usher.rules"
 
 return policy {
-    name = "restaurant", usher = "0.4",
+    name = "restaurant",
     hold_ttl = "5m", wait_ttl = "10m",
     rules = { rules.whole_tables { shared = { "bar" }, on = "always" }, rules.window { to = "-30m" } },
     best = { score = require("usher.scores").tight() },

@@ -25,7 +25,7 @@ local function season_ticket(tx, req)
 end
 
 return policy {
-    name = "season-ticket", usher = "0.5",
+    name = "season-ticket",
     rules = { rules.max_per_customer(8) },
     price = price, -- Per match.
     commands = { command {

@@ -22,7 +22,7 @@ local same_seat = rule {
 }
 
 return policy {
-    name = "train", usher = "0.4",
+    name = "train",
     hold_ttl = "10m",
     rules = {
         same_seat,

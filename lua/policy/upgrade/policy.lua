@@ -2,7 +2,7 @@
 local rules = require "usher.rules"
 
 return policy {
-    name = "upgrade", usher = "0.4",
+    name = "upgrade",
     price = rules.price_zones { default = 1000, stalls = 6500, circle = 4500 },
     commands = { require "upgrade" },
 }

@@ -13,7 +13,6 @@ local child_needs_adult = rule {
 }
 
 return policy {
-    usher = "0.8",
     hold_ttl = "10m",
     rules = { rules.max_per_customer(6), child_needs_adult },
     price = rules.price_zones { default = { 2500, child = 1200 } },

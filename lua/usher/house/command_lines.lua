@@ -34,7 +34,7 @@ function House:raw(line, user, vm)
     for i, word in ipairs(list) do list[i], is_dry = expand_order_name(self, word), is_dry or word == "--dry-run" end
     -- A variable named `x_or_y` holds x on success, and y on failure.
     local ok, json_or_code, order_or_message, order_or_hint, members, unknown =
-        self.store:run(vm or self.vm, list, self.now, user or self.user)
+        self.store:run(vm or self.vm, list, self.now, user or self.user, self.accepts_comps)
     if ok and not is_dry and order_or_message ~= "" then -- Remember the order, so that later lines can refer to it.
         local order, verb, customer = order_or_message, list[1], list[3]
         self.last = order

@@ -146,7 +146,8 @@ local SUBSTRING_FIELDS = { message = true, hint = true }
 --- Describes the first field of `want` that `got` does not match. Returns nil if all of them match.
 local function first_mismatch(want, got)
     for _, key in ipairs(sorted_keys(want)) do
-        local value, actual = want[key], got[key]
+        local value, actual = want[key], nil
+        if key ~= "user" then actual = got[key] end -- An order raises an error for a field that it lacks.
         local ok
         if key == "user" then -- This field selects the sender. It is not an expectation.
             ok = true

@@ -36,8 +36,11 @@ House.__index = House
 ---@field newest table<string, string?>
 ---@field has_waited table<string, true> The customers who have joined a waiting list.
 ---@field script_side? ScriptSide
+---@field accepts_comps? boolean Lets commands pay with the method `comp`, to create orders as earlier releases did.
 
 -- ---- Setting up ----------------------------------------------------------------------------
+
+local FEATURE_LEVEL_MIN = 9 -- No command that writes runs below it.
 
 local OPTIONS = { policy = true, plugins = true, kv = true, rows = true, areas = true, charts = true, events = true,
     orders = true, now = true, seed = true, user = true, feature_level = true, settings = true }
@@ -46,7 +49,7 @@ local OPTIONS = { policy = true, plugins = true, kv = true, rows = true, areas =
 --- from self.options. A property test calls this function before each of its runs.
 function M.fill(self)
     local options = self.options
-    self.store = core.store(options.feature_level and math.max(options.feature_level, 3))
+    self.store = core.store(options.feature_level)
     self.vm:seed(options.seed or 1)
     self.now = self.start
     self.named = {} -- Maps each order name from a House:play script to the order's ID.
@@ -111,8 +114,7 @@ end
 ---@field now? string|integer The initial time. The default is `"2026-01-01 00:00"` in UTC.
 ---@field seed? integer The seed for order IDs and `tx:random`. The default is 1.
 ---@field user? table The user who sends commands, with `name`, `access` and `roles`. The default is an admin.
----@field feature_level? integer The cluster's feature level. Use 5 to test a cluster during an upgrade.
---- A lower level counts as 3, because no command that writes runs below it.
+---@field feature_level? integer The cluster's feature level. Use 9, the lowest, to test a cluster during an upgrade.
 
 --- Creates a test fixture.
 ---@param options HouseOptions The policy, the seating chart and the initial state.
@@ -125,6 +127,9 @@ function M.new(options)
         if problem then error("test.house: " .. problem, 0) end
         if not (options.rows or options.areas or options.charts) then
             error("test.house: one of rows, areas and charts is required", 0)
+        end
+        if (options.feature_level or FEATURE_LEVEL_MIN) < FEATURE_LEVEL_MIN then
+            error(("test.house: feature_level must be %d or more, or be left out"):format(FEATURE_LEVEL_MIN), 0)
         end
         self.options = options
         self.start = parse_time(options.now or "2026-01-01")

@@ -110,6 +110,6 @@
 ---@field lapses? boolean Whether a ticket loses its share when the customer moves it to another date or price. Use it
 --- for a discount that depends on the ticket, and add the new one in the hook `reseat`.
 ---@field sets_price? boolean Whether each ticket stores what it costs with this line, as for `set-price`. After a
---- change, it costs the lower of its usual price and that one, which rises with an upgrade. It needs version 0.8.0.
+--- change, it costs the lower of its usual price and that one, which rises with an upgrade.
 ---@field replace? boolean Whether the line replaces the earlier ones with this text and source, instead of adding to
 --- them. `amount` may then be 0.

@@ -135,7 +135,7 @@ function Seat:next(step, across) end
 ---@field capacity integer The number of places.
 ---@field held integer The number of held places.
 ---@field booked integer The number of booked places.
----@field blocked integer The number of blocked places. It needs version 0.6.0.
+---@field blocked integer The number of blocked places.
 ---@field free integer The number of free places. It is negative if the area is overbooked.
 ---@field overbook boolean Whether a rule of the event may let the area exceed its capacity.
 ---@field event Event The event that the area belongs to.

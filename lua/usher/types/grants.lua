@@ -91,10 +91,9 @@ function Tx:keep_seats(t) end
 function Tx:release_kept(order) end
 
 --- Judges a booking as it stands by the rules with `on = "always"`. Use it inside `tx:attempt` to see where a change
---- that bypasses the rules would lead. Only a plugin has this method. It needs version 0.6.0.
+--- that bypasses the rules would lead. Only a plugin has this method.
 ---@param order Order The booking.
----@param planned? PlannedChange Judges only a part of the booking, for a form, which cannot attempt a change. Versions
---- before 0.9.0 ignore it.
+---@param planned? PlannedChange Judges only a part of the booking, for a form, which cannot attempt a change.
 ---@return table<string, string> messages The message of each rule that it breaks, by the rule's name.
 function Tx:broken_rules(order, planned) end
 

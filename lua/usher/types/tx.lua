@@ -233,12 +233,6 @@ function Tx:hold(t) end
 ---@return Order order The booking.
 function Tx:book(t) end
 
---- An [older form](older-forms.md) of `tx:hold` and `tx:book`.
----@param t TakeOptions The customer, the seats and further options.
----@return Order order The order.
----@superseded tx:hold
-function Tx:take(t) end
-
 --- Turns a hold into a booking.
 ---@param order Order The hold.
 ---@param options? ConfirmOptions The new metadata and the payment details.
@@ -246,7 +240,7 @@ function Tx:take(t) end
 function Tx:confirm(order, options) end
 
 --- Turns a hold into a booking with the policy's own command `confirm`, if it has one, and otherwise with `tx:confirm`.
---- Only plugins that declare `confirm` have this method. Use it in a command, not in a hook. It needs version 0.5.0.
+--- Only plugins that declare `confirm` have this method. Use it in a command, not in a hook.
 ---@param order Order The hold.
 ---@param method? string How the balance was paid. Without it, the balance stays open.
 ---@return Order order The booked order.
@@ -281,15 +275,6 @@ function Tx:cancel(order, seats, options) end
 ---@param to? SeatLike[] For a move, the new place of each ticket. The default is a cancellation.
 ---@return (ReturnQuote|false)[] quotes By the tickets' positions. A ticket without terms has false or nil.
 function Tx:return_fees(order, to) end
-
---- An [older form](older-forms.md) of `tx:release` and `tx:cancel`, which can also make a hold expire.
----@param order Order The order.
----@param how "released"|"cancelled"|"expired" How the order or the places end.
----@param seats? SeatLike[] The places to remove. By default the whole order ends.
----@param options? CancelOptions As for `tx:cancel`.
----@return Order order The order after the change.
----@superseded tx:release
-function Tx:finish(order, how, seats, options) end
 
 --- Records a payment. If the amount exceeds the order's balance, the excess is recorded as a refund that is owed to the
 --- customer.
@@ -361,14 +346,6 @@ function Tx:move(order, seats, options) end
 ---@return Order order The order after the change.
 function Tx:correct_tickets(order, tickets, reason) end
 
---- An [older name](older-forms.md) of `tx:move`.
----@param order Order The order.
----@param seats SeatLike[] All places that the order has after the move.
----@param options? { rules?: boolean, overbook?: boolean, terms?: Terms } As for `tx:move`.
----@return Order order The order after the move.
----@superseded tx:move
-function Tx:reseat(order, seats, options) end
-
 --- Returns the lines of an order's bill, oldest first. For a hold, they are a quote.
 ---@param order Order|string The order, or the ID of an order that has been deleted.
 ---@param options? { summed?: boolean, after?: integer, limit?: integer } `summed` nets each line against its credits,
@@ -389,7 +366,7 @@ function Tx:bill(order, options) end
 function Tx:correct_tax(order, name, rate, from, events, item) end
 
 --- Makes tickets free. They get the discount "Free ticket" instead of their other fees and discounts, and keep it when
---- they move. `tx:add_line` skips them. Plugins do not have this method. It needs version 0.7.0 on every node.
+--- they move. `tx:add_line` skips them. Plugins do not have this method.
 ---@param order Order A held or booked order.
 ---@param options { seats?: SeatLike[], newest?: boolean, undo?: boolean } Without `seats`, all tickets become free, and
 --- so do the items except gift cards. `newest` takes the last of equal standing tickets. `undo` removes the discount.
@@ -399,7 +376,7 @@ function Tx:waive_price(order, options) end
 --- Records that a payment was made with another method, as a refund and a new payment for which no hook runs. Plugins
 --- do not have this method.
 ---@param order Order The order.
----@param payment integer The payment's ledger entry. From version 0.8.0, it can be that of a refund.
+---@param payment integer The payment's ledger entry, or that of a refund.
 ---@param amount integer How much of it had the other method.
 ---@param method string That method.
 function Tx:correct_method(order, payment, amount, method) end
@@ -447,7 +424,7 @@ function Tx:item_counts(id) end
 --- Exchanges seats between two orders. The policy's rules are checked for both orders. Each order keeps its ticket
 --- types and is priced again for its new seats. If both orders are holds, a seat cannot move to the hold with the
 --- later `first_held_at`, because the seat could then stay held beyond its time limit. Standing places can be swapped
---- too, once every node runs version 0.6.0.
+--- too.
 ---@param one Order The first order.
 ---@param seats SeatLike[] The seats that the first order gives up.
 ---@param other Order The second order.
@@ -537,7 +514,7 @@ function Tx:guest_key(customer) end
 ---@return string bytes 32 bytes.
 function Tx:derive(text) end
 
---- Withdraws seats from sale. Standing places need version 0.6.0 on every node.
+--- Withdraws seats or standing places from sale.
 ---@param seats SeatLike[] The seats to block.
 ---@param reason? string The reason, which is stored with each numbered seat.
 function Tx:block(seats, reason) end
@@ -626,7 +603,6 @@ function Tx:chart_remove(id) end
 ---@param event Event The event.
 ---@param chart string The ID of the new chart.
 ---@param places? table<string, string> New labels of seats and names of areas by the old ones, which take precedence.
---- It needs version 0.6.0 on every node.
 ---@return { kept: integer, moved: table[], renamed: table[], lost: table[], recategorized: table[] }|nil changes `kept`
 --- counts the occupied seats that keep their label, row and section. The lists contain the affected seats, each as
 --- `{ seat, to, order, customer }`.

@@ -5,7 +5,7 @@
 --- The options of `tx:enqueue`.
 ---@class JobOptions: Closed
 ---@field at? integer Do not run the job before this time, in milliseconds since 1970.
----@field delay? integer|string Do not run the job before this much time has passed, such as `"15m"`.
+---@field delay? string Do not run the job before this much time has passed, such as `"15m"`.
 ---@field key? string Add nothing if a waiting, running or failing job with the same name has this key.
 ---@field attempts? integer The number of failures after which the job is dead. The default is 150, about one day.
 
@@ -49,11 +49,7 @@
 ---@field booked_at? integer For an import, the original time of the booking and its payment.
 ---@field imported? boolean Whether another system has accounted for the sale. The takings, the tax report and the
 --- journal then leave it out. The option needs `booked_at`.
----@field owed? integer How much of an imported booking is still to be paid. It needs `method`, and version 0.6.0.
-
---- The argument of `tx:take`. It also has the fields of [BookOptions](#bookoptions).
----@class TakeOptions: BookOptions
----@field hold? integer|string|boolean Makes the order a hold: a duration, milliseconds, or true for `hold_ttl`.
+---@field owed? integer How much of an imported booking is still to be paid. It needs `method`.
 
 --- The options of `tx:cancel` and `tx:release`.
 ---@class CancelOptions: Closed
@@ -97,8 +93,7 @@
 ---@field owed? boolean Whether the refund is only owed and has not been made yet.
 ---@field overdraw? boolean Whether the refund may exceed what is left of `payment`, as a chargeback can. The order's
 --- `paid` may then become negative, and the customer owes the difference.
----@field mistake? boolean Whether `payment` was recorded by mistake, so that no money goes back. It needs version 0.8.0
---- on every node.
+---@field mistake? boolean Whether `payment` was recorded by mistake, so that no money goes back.
 
 --- The argument of `tx:best`.
 ---@class BestOptions: Closed
@@ -112,7 +107,7 @@
 ---@field types? string[] The ticket type of each person, with `""` for none. If `types` is omitted, seats are checked
 --- and priced without a ticket type. The search then ignores a `BADARG` error from the price function, because the
 --- command can still assign types afterwards. If the rules reject the people in this sequence, the search tries others.
----@field hold? integer|string Evaluate the seats as a hold of this duration, such as `"15m"`. By default they are
+---@field hold? string Evaluate the seats as a hold of this duration, such as `"15m"`. By default they are
 --- evaluated as a booking.
 ---@field leaves? SeatLike[] When an order moves, the seats or standing places that it gives up. The search treats these
 --- as free. The rules check the new seats together with the seats that the order keeps.
@@ -143,7 +138,7 @@
 ---@field metadata? string The request's metadata, as JSON text. The default is that of `order`.
 ---@field event? Event For `wait` and `join`, the event to wait for.
 ---@field count? integer For `wait`, the number of places to wait for.
----@field hold? integer|string For `take`, the duration of the hold, such as `"15m"`. By default it is a booking.
+---@field hold? string For `take`, the duration of the hold, such as `"15m"`. By default it is a booking.
 ---@field price? boolean Whether to call the price function too and return the price.
 ---@field rules? boolean False skips the rules, so that only the price function is called.
 ---@field trace? boolean Whether this is the client's actual request. A dry run then reports each rule's result for it.

@@ -5,10 +5,8 @@
 --- is a read if it is a transaction, and returns a list of [blocks](#viewblock).
 ---@class ViewSpec: Closed
 ---@field place "menu"|"order"|"customer"|"counter"|"sale"|"tasks"|"search"|"none" Where the staff page shows it.
---- `tasks` and `search` need `usher = "0.5"`, and `none` needs `"0.6"`.
 ---@field title Label Its heading, of up to 60 bytes.
----@field group? "daily"|"programme"|"money"|"setup" Its group in the menu. Without one, it is listed under More. It
---- needs `usher = "0.5"`.
+---@field group? "daily"|"programme"|"money"|"setup" Its group in the menu. Without one, it is listed under More.
 
 --- A part of a view, such as `{ "note", text = "Sold out" }`. Its first element is its type. A `Label` or a number is a
 --- paragraph, and `false` is left out. A cell is one of those, or a `money`, `time`, `day`, `link` or `form`. A list
@@ -44,10 +42,10 @@
 ---@field quote? boolean That question also shows what staff have chosen, and the amounts of the command's dry run.
 
 --- A field of a view's form with which staff pick a value instead of typing it: `{ "dates", "event", many = true }`.
---- It needs `usher = "0.5"`. An `"event"`, a `"production"` or a `"customer"` gives the command an ID, a `"country"` a
+--- An `"event"`, a `"production"` or a `"customer"` gives the command an ID, a `"country"` a
 --- code such as `"DE"`, a `"zone"` a time zone, and `"seats"` a list of labels. `"prices"` is a grid of an event's seat
 --- categories, for an argument of the type `json`. It gives each category its minor units, or false if it is not sold.
---- `"categories"` gives a list of them, or nothing if all are ticked. It needs `usher = "0.6"`, as does `types`.
+--- `"categories"` gives a list of them, or nothing if all are ticked.
 ---@class Picker
 ---@field label? Label The text that staff see. The default is the name.
 ---@field help? Label An explanation below the label.

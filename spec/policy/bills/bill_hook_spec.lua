@@ -75,8 +75,8 @@ describe("the hook bill", function()
 
     it("sees nothing of a dry run or of changes that were undone", function()
         local house = with_invoices [[commands = { command { name = "try", run = function(tx)
-            tx:attempt(function() tx:take { customer = "ann", event = "1", seats = { "A1" } } deny "no" end)
-            return tx:take { customer = "bob", event = "1", seats = { "A2", "A3" } }
+            tx:attempt(function() tx:book { customer = "ann", event = "1", seats = { "A1" } } deny "no" end)
+            return tx:book { customer = "bob", event = "1", seats = { "A2", "A3" } }
         end } }]]
         house:play "book 1 ann A1 --dry-run\ntry"
         assert.same({ "ticket 4000, ticket 4000" }, invoices(house))
@@ -84,16 +84,16 @@ describe("the hook bill", function()
 
     it("gets the ID of an order that the transaction has deleted", function()
         local house = with_invoices [[commands = { command { name = "drop", args = { { "order", "order" } },
-            run = function(tx, req) tx:order_drop(tx:finish(req.order, "cancelled").id) return {} end } }]]
+            run = function(tx, req) tx:order_drop(tx:cancel(req.order).id) return {} end } }]]
         local id = house:grants "book 1 ann A1".order
         house:grants("drop " .. id)
         assert.same({ order = id, lines = "ticket -4000", user = "eve" }, house:plugin_data("invoices", "2"))
     end)
 
     for name, hook in pairs {
-        expire = "expire = function(tx) tx:take { customer = 'bob', event = '2', seats = { 'A1' } } end",
+        expire = "expire = function(tx) tx:book { customer = 'bob', event = '2', seats = { 'A1' } } end",
         tick = [[tick = function(tx) if tx:event "2":seat "A1".status == "free" then
-            tx:take { customer = 'bob', event = '2', seats = { 'A1' } } end end]],
+            tx:book { customer = 'bob', event = '2', seats = { 'A1' } } end end]],
     } do
         it("runs for a change by the hook " .. name, function()
             local house = with_invoices(("hooks = { %s }"):format(hook))

@@ -97,16 +97,14 @@ describe("charges", function()
         assert.same({ "Fee 1*100=100", "Tax 1*100=100" }, bill(order))
     end)
 
-    it("apply once to the rulesets that inherit them, from version 0.9", function()
-        local POLICY = [[return policy { usher = "%s", price = function() return 1000 end, charges = %s,
+    it("apply once to the rulesets that inherit them", function()
+        local POLICY = [[return policy { price = function() return 1000 end, charges = %s,
             rulesets = { late = { price = function() return 500 end }, free = { charges = {} } } }]]
         local FEE = '{ { text = "Fee", price = 100 } }'
         local events = { "1", "2", late = { rules = "late" }, free = { rules = "free" } }
         for _, charges in ipairs { FEE, "function() return " .. FEE .. " end" } do
-            local h = house(POLICY:format("0.8", charges), { events = events })
-            local older = h:grants("book 1 ann A1 2:A1 late:A1", { price = 2800 }).order
-            h:deploy(POLICY:format("0.9", charges))
-            h:grants("cancel " .. older .. " 2:A1", { price = 1700 })
+            local h = house(POLICY:format(charges), { events = events })
+            h:grants("book 1 ann A1 2:A1 late:A1", { price = 2600 })
             local id = h:grants("book 1 bob A2 late:A2", { price = 1600 }).order
             h:grants("add-seats " .. id .. " 2:A2 late:A3", { price = 3100 })
             assert.same({ "Fee 1*100=100" }, bill(h:grants("cancel " .. id .. " 1:A2", { price = 2100 })))
@@ -121,7 +119,7 @@ describe("charges", function()
     end)
 
     it("see only the tickets of their event in an order with several rulesets", function()
-        local h = house([[return policy { usher = "0.4", price = function() return 1000 end, rulesets = { pairs = {
+        local h = house([[return policy { price = function() return 1000 end, rulesets = { pairs = {
             charges = function(_, ask) return { { text = "Two for one", price = -(ask.size // 2 * 1000) } } end } } }]],
             { events = { "1", ["2"] = { rules = "pairs" } } })
         h:grants("book 1 ann A1 A2 2:A1 2:A2", { price = 3000 })
@@ -291,11 +289,10 @@ describe("random customers with charges", function()
     end)
 end)
 
-it("a policy for version 0.5 sells only the ticket types that it declares", function()
-    local SOURCE = 'return policy { usher = "%s", types = { "child" }, price = function() return 1 end }'
-    local h = house(SOURCE:format "0.5")
+it("a policy sells only the ticket types that it declares", function()
+    local h = house 'return policy { types = { "child" }, price = function() return 1 end }'
     h:grants "book 1 ann A1 A2=child"
     h:refuses("book 1 ann A3=Child", { code = "BADARG", reason = "unknown_ticket_type" })
     h:refuses("book 1 ann LAWN*2=backstage", { code = "BADARG" })
-    house(SOURCE:format "0.4"):grants "book 1 ann A3=Child"
+    h:refuses("book 1 ann A3=chlid", { code = "BADARG", reason = "unknown_ticket_type" })
 end)

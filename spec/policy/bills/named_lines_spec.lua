@@ -15,8 +15,8 @@ end
 
 describe("the option terms in a plugin", function()
     local FREE = "{ tickets = { { price = 0, shares = {} } }, charges = {}, rest = 0 }"
-    for method, call in pairs { take = "tx:take { customer = 'x', event = '1', seats = { 'A2' }, terms = %s }",
-        reseat = "tx:reseat(order, { 'A2' }, { terms = %s })" } do
+    for method, call in pairs { book = "tx:book { customer = 'x', event = '1', seats = { 'A2' }, terms = %s }",
+        move = "tx:move(order, { 'A2' }, { terms = %s })" } do
         it("needs its own permission in tx:" .. method, function()
             local house = new_house()
             house:play "o = book 1 ann A1"
@@ -61,10 +61,10 @@ end)
 describe("a plugin's item", function()
     local ITEM = "{ item = 'map', text = 'Map', price = 300, source = 'policy'%s }"
 
-    it("needs the permission add_item, also in tx:take, and cannot be a gift card", function()
+    it("needs the permission add_item, also in tx:book, and cannot be a gift card", function()
         local house = new_house()
         house:play "o = book 1 ann A1 --method card"
-        install_command(house, "p", "'take'", "tx:take { customer = 'x', items = { " .. ITEM:format "" .. " } }")
+        install_command(house, "p", "'book'", "tx:book { customer = 'x', items = { " .. ITEM:format "" .. " } }")
         assert.matches("tx:add_item is not permitted", house:refuses("p $o", BUG).message)
         install_command(house, "q", "'add_item'", "tx:add_item(order, " .. ITEM:format ", gift_card = true" .. ")")
         assert.matches("gift card", select(2, house:run "q $o").message)

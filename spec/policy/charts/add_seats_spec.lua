@@ -8,7 +8,7 @@ local function house(rules, more)
             ["2"] = { currency = "EUR", attributes = { start = "2026-05-01 11:00" } },
             ["3"] = { currency = "EUR", attributes = { start = "2026-05-01 13:00" } } },
         policy = ([[local rules = require "usher.rules"
-            return policy { usher = "0.5", price = rules.price_zones { default = { 1000, child = 400 } },
+            return policy { price = rules.price_zones { default = { 1000, child = 400 } },
                 rules = { %s }, %s }]]):format(rules or "", more or "") }
 end
 

@@ -19,7 +19,7 @@ local function booked(tx, order)
     tx:set("visits/" .. order.customer, visits)
     if visits == 4 then tx:emit("regular", { customer = order.customer }) end
     if math.random(10) == 1 then tx:set("prize/" .. order.id, math.random(1000000)) end
-    tx:enqueue("thank", { order = order.id }, { delay = 60 })
+    tx:enqueue("thank", { order = order.id }, { delay = "60ms" })
 end
 local function price(_, ask)
     if ask.customer:reverse() == "elbissopmi" then
@@ -27,7 +27,7 @@ local function price(_, ask)
     end
     return json.decode(ask.metadata or "{}").channel == "app" and 900 or 1000
 end
-return policy { usher = "0.8", rules = { late, window, rules.party { max = LIMIT } }, price = price,
+return policy { rules = { late, window, rules.party { max = LIMIT } }, price = price,
     hooks = { booked = booked, expire = function(tx) tx:set("lapsed", true) end } }
 ]]
 
@@ -85,7 +85,7 @@ describe("a comparison", function()
     for _, case in ipairs {
         { "stored data", "data", "or 0) + 1", "or 0) + 2" },
         { "what an expiry stores", "data", '"lapsed", true', '"lapsed", 1' },
-        { "jobs", "job", "delay = 60", "delay = 90" },
+        { "jobs", "job", "60ms", "90ms" },
         { "a message after several bookings", "message", "visits == 4", "visits == 5" },
         { "a price that depends on metadata", "money", "and 900", "and 800" },
         { "odds", "data", 'math.random(10) == 1 then tx:set("prize/" .. order.id, math.random(1000000))',

@@ -5,7 +5,7 @@ local DATE = { attributes = { start = "2026-01-02T20:00Z" } }
 
 local function new_house(options)
     options = options or {}
-    return test.house { policy = options.policy or "return policy {}", feature_level = options.level,
+    return test.house { policy = options.policy or "return policy {}",
         rows = { "A: .." }, areas = { FLOOR = options.capacity or 10 }, events = { ["1"] = DATE } }
 end
 
@@ -61,12 +61,6 @@ describe("blocked standing places", function()
         house:grants "remove-event 1 --cancel-orders"
         house:grants("restore-event 1", { restored = true })
         assert.same({ 2700, 2300, 1100 }, counts(house))
-    end)
-
-    it("wait for the last node's upgrade", function()
-        local house = new_house { level = 5 }
-        house:refuses("block 1 FLOOR*3", { code = "BADARG" })
-        house:refuses("keep-house-seats 1 FLOOR*3 --release 2h", { code = "BADARG" })
     end)
 end)
 

@@ -16,7 +16,7 @@ local POLICY = [[return policy { commands = {
     end },
 } }]]
 
-local function house(level) return test.house { rows = { "A: .." }, policy = POLICY, feature_level = level } end
+local function house() return test.house { rows = { "A: .." }, policy = POLICY } end
 
 local function blocked(h, from, to)
     local count = 0
@@ -37,12 +37,5 @@ describe("the house seats of many events", function()
         h:grants "shift e17999"
         for _ = 1, 10 do h:pass "1m" end
         assert.same({ 1, 0 }, { blocked(h, 17998, 17998), blocked(h, 17999, 17999) })
-    end)
-
-    it("go on sale minute by minute while an older node may lead", function()
-        local h = house(6)
-        h:grants "fill 100 2026-01-02T12:00Z"
-        h:at "2026-01-02 11:00"
-        assert.equal(84, blocked(h, 100, 199))
     end)
 end)

@@ -5,7 +5,7 @@ local test = require "usher.test"
 
 local function explore(fields, options)
     options = options or {}
-    options.policy = ('local rules = require "usher.rules" return policy { usher = "0.5", %s }'):format(fields)
+    options.policy = ('local rules = require "usher.rules" return policy { %s }'):format(fields)
     options.depth, options.walks = 1, options.walks or 1
     local report, findings = explorer.run(options)
     local names = {}
@@ -117,7 +117,7 @@ describe("the explorer", function()
             tx:set(order.customer, tx:get(order.customer) - used)
             return tx:add_line(order, { text = "Credit", amount = -used })
         end
-        return policy { usher = "0.5", price = function() return 4000 end, hooks = { %s },
+        return policy { price = function() return 4000 end, hooks = { %s },
             charges = function(_, ask) return { ask.codes.SPRING and { text = "Spring", percent = -25 } } end,
             commands = { command { name = "back", args = { { "order", "order" } }, run = function(tx, req)
                 local order = req.order

@@ -13,7 +13,7 @@ local WITH_ADULT = [[rules = { rule { name = "with-adult", %s check = function(_
     end
     return false
 end } }]]
-local DROP_FIRST = [[return plugin { name = "trim", usher = "0.4", needs = { tx = { "cancel" } }, commands = {
+local DROP_FIRST = [[return plugin { name = "trim", needs = { tx = { "cancel" } }, commands = {
     command { name = "drop-first", args = { { "order", "order" } },
         run = function(tx, req) return tx:cancel(req.order, { req.order.seats[1] }) end },
     command { name = "unlock", args = { { "word", "string" } }, run = function() deny "wrong" end } } }]]

@@ -38,7 +38,7 @@ local function words_of(orders)
 end
 
 describe("a ticket whose type changes", function()
-    local POLICY = [[return policy { usher = "0.5", types = { "child", "student" },
+    local POLICY = [[return policy { types = { "child", "student" },
         price = %s, rulesets = { gala = { types = { "student" } } }, rules = {
             rule { name = "box", seat = function(_, _, seat, place)
                 return seat.category ~= "box" or place.type ~= "student"
@@ -116,7 +116,7 @@ describe("the gains and leaves of a request", function()
         seen[#seen + 1] = one
         return true
     end
-    return policy { usher = "0.5", rulesets = { gala = {} }, hold_ttl = "10m", hold_max = "1h",
+    return policy { rulesets = { gala = {} }, hold_ttl = "10m", hold_max = "1h",
         price = function(_, ask) return ask.command == "move" and note("price", ask) and 900 or 1000 end,
         rules = { rule { name = "notes", on = { "take", "reseat", "confirm", "extend", "split", "give" },
             check = function(_, ask) return note("rule", ask) end } },
@@ -226,7 +226,7 @@ describe("the parts of a booking that a client has split", function()
 
     for name, prices in pairs(POLICIES) do
         it("cost together what their tickets cost in one purchase, with " .. name, function()
-            local policy = ([[return policy { usher = "0.5", rulesets = { gala = {} }, %s }]]):format(prices)
+            local policy = ([[return policy { rulesets = { gala = {} }, %s }]]):format(prices)
             local house, shop, pick, done = open(policy), open(policy), picker(2), {}
             local client = house:as { access = "client" }
             for _ = 1, 15 do
@@ -259,7 +259,7 @@ describe("the parts of a booking that a client has split", function()
 
     for _, payment in ipairs { " --method card", "" } do
         it("charge the part that moves for the discount that the others lose" .. payment, function()
-            local house = open(([[return policy { usher = "0.5", rulesets = { gala = {} }, %s }]])
+            local house = open(([[return policy { rulesets = { gala = {} }, %s }]])
                 :format(POLICIES["a group price"]))
             local client = house:as { access = "client" }
             local order = client:grants("book a ann A1..A4" .. payment).order

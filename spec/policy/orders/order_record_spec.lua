@@ -1,4 +1,4 @@
---- The optional fields of orders: contact details, answers, per-ticket data, and the notes of old policies.
+--- The optional fields of orders: contact details, answers and per-ticket data.
 local test = require "usher.test"
 
 local GUEST = "guest-" .. ("0"):rep(32)
@@ -21,18 +21,11 @@ local POLICY = [[
                 for _, place in ipairs(order.seats) do names[place.label] = place.answers and place.answers.name end
                 return { names = names }
             end),
-            on_order("get-note", function(tx, order) return { note = tx:get("\1order:" .. order.id) } end),
-            on_order("add-to-note", function(tx, order, with)
-                local note = tx:get("\1order:" .. order.id) or {}
-                for key, value in pairs(with) do note[key] = value end
-                tx:set("\1order:" .. order.id, note)
-                return order
-            end),
-            on_order("reseat-b", function(tx, order) return tx:reseat(order, { "B1", "B2" }) end),
+            on_order("reseat-b", function(tx, order) return tx:move(order, { "B1", "B2" }) end),
             on_order("rebook", function(tx, order)
                 local seats = tx:best { event = tx:event "2", count = 2, types = { "", "child" }, order = order,
                     leaves = order.seats }
-                return tx:reseat(order, seats)
+                return tx:move(order, seats)
             end),
         },
     }]]
@@ -200,13 +193,4 @@ it("the orders of a removed event keep their event, seats, lines and currency", 
         local order = h:grants("order " .. before.order)
         assert.same({ before.seats, before.lines, "EUR" }, { order.seats, order.lines, order.currency })
     end
-end)
-
-it("a policy reads an order's codes from its note, and keeps its own members there", function()
-    local h = house()
-    h:grants "book 1 ann A1..A4 --code SPRING"
-    h:grants { "add-to-note", "$ann", "--with", '{"own":{"a":1}}' }
-    h:grants "cancel $ann A3"
-    local note = h:grants("get-note $ann").note
-    assert.same({ { SPRING = true }, { a = 1 } }, { note.codes, note.own })
 end)

@@ -5,11 +5,11 @@ local POLICY = [[
 return policy {
     late_confirm = true,
     questions = {
-        { "pay", "amount", min = 500, max = 5000, default = 1500 },
-        { "note", "text", max = 5 },
+        { "pay", "money", min = 500, max = 5000, default = 1500 },
+        { "note", "string", max = 5 },
         { "born", "date", max = "2010-12-31" },
-        { "terms", "checkbox", required = true },
-        { "meal", "choice", per = "ticket", required = true, choices = { "soup", { "fish", label = { de = "Fisch" } } },
+        { "terms", "bool", required = true },
+        { "meal", { "soup", { "fish", label = { de = "Fisch" } } }, per = "ticket", required = true,
             show = function(_, event) return event.id == "1" end },
     },
     price = function(_, ask, place)
@@ -19,7 +19,7 @@ return policy {
     hooks = { take = function(tx, order) tx:set("seen", order.answers) end },
     rulesets = { plain = { questions = {}, rules = {}, price = function() return 1 end } },
 }]]
-local MEAL = 'questions = { { "fish", "checkbox", label = "Fish", per = "ticket" } }'
+local MEAL = 'questions = { { "fish", "bool", label = "Fish", per = "ticket" } }'
 
 local function house(options)
     options = options or {}

@@ -29,14 +29,16 @@ describe("questions", function()
     it("are validated when the policy loads", function()
         for question, expected in pairs {
             ['{ "a", "number" }'] = "the type must be",
-            ['{ "tickets", "text" }'] = "the name must",
-            ['{ "a", "text", requird = true }'] = "required",
-            ['{ "a", "choice" }'] = "choices must",
-            ['{ "a", "text", min = 1 }'] = "has no min",
-            ['{ "a", "amount", min = 5, default = 4 }'] = "the default must",
+            ['{ "tickets", "string" }'] = "the name must",
+            ['{ "a", "string", requird = true }'] = "required",
+            ['{ "a", {} }'] = "choices must",
+            ['{ "a", "choice", choices = { "b" } }'] = "the type must be string, money, date, bool or a list",
+            ['{ "a", "text" }'] = "the type must be string, money, date, bool or a list",
+            ['{ "a", "string", min = 1 }'] = "has no min",
+            ['{ "a", "money", min = 5, default = 4 }'] = "the default must",
             ['{ "a", "date", min = "soon" }'] = "ascending dates",
-            ['{ "a", "text", label = { "A" } }'] = "label must be",
-            ['{ "a", "text" }, { "a", "date" }'] = "questions[2]: another question",
+            ['{ "a", "string", label = { "A" } }'] = "label must be",
+            ['{ "a", "string" }, { "a", "date" }'] = "questions[2]: another question",
         } do
             local _, problem = pcall(house, { policy = ("return policy { questions = { %s } }"):format(question) })
             assert.matches(expected, tostring(problem), 1, true)

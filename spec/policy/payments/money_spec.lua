@@ -56,7 +56,7 @@ describe("an order's money", function()
     it("returns the seats of tx:best with their ticket types", function()
         local h = house [[return policy { commands = { command { name = "x", args = { { "order", "order" } },
             run = function(tx, r)
-                return tx:reseat(r.order, (tx:best { event = tx:event "2", count = 2, types = { "", "child" },
+                return tx:move(r.order, (tx:best { event = tx:event "2", count = 2, types = { "", "child" },
                     order = r.order, leaves = r.order.seats }))
             end } } }]]
         h:play "o = book 1 ann A1 A2=child"

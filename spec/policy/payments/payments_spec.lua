@@ -9,7 +9,7 @@ local COMMANDS = [[commands = {
     command { name = "charge", args = { { "order", "order" }, { "price", "int" } },
         run = function(tx, req) return tx:amend(req.order, { price = req.price }) end },
     command { name = "call-off", args = { { "order", "order" } },
-        run = function(tx, r) return tx:finish(r.order, "cancelled", nil, { refund_fees = true, owed = true }) end },
+        run = function(tx, r) return tx:cancel(r.order, nil, { refund_fees = true, owed = true }) end },
     command { name = "delete", args = { { "order", "order" } },
         run = function(tx, req) tx:order_drop(req.order) return {} end },
 }]]
@@ -157,8 +157,9 @@ describe("refund", function()
             .. "refund 500 cash, refund 1500 transfer", movements(h, "$o"))
     end)
 
-    it("pays out no money for complimentary tickets", function()
+    it("pays out no money for stored payments by comp", function()
         local h = house()
+        h.accepts_comps = true
         h:play "o = book 1 ann A1 A2 --method comp\np = split $o A2\nq = book 1 bob A3 --unpaid"
         for _, order in ipairs { "$o", "$p" } do
             h:refuses("refund " .. order .. " 1000 --method cash", { code = "CONFLICT" })
@@ -197,7 +198,7 @@ describe("the money of an order", function()
         assert.is_nil(h:grants("cancel $p", { paid = 60, balance = 0 }).refund_owed)
     end)
 
-    it("is owed in full, with all fees, if tx:finish says so", function()
+    it("is owed in full, with all fees, if tx:cancel says so", function()
         local h = house(FEE)
         h:play "o = book 1 ann A1 A2\ncancel $o A1"
         assert.equal(1200, h:grants("call-off $o", { paid = 0, balance = 0, refund_owed = 1200 }).refunds[2].price)

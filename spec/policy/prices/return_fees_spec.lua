@@ -9,7 +9,7 @@ local EARLY, HALF, ALL, LATE = "2030-05-01 12:00", "2030-05-09 12:00", "2030-05-
 
 local function source(terms, more)
     return ([[local rules = require "usher.rules"
-        return policy { usher = "0.8", price = rules.price_zones { first = 9000, default = { 4000, child = 1000 } },
+        return policy { price = rules.price_zones { first = 9000, default = { 4000, child = 1000 } },
             commands = { command { name = "reseat", args = { { "order", "order" }, { "seats", "seat", many = true } },
                 run = function(tx, req) return tx:move(req.order, req.seats) end } },
             return_fee = %s, %s }]]):format(terms or SCHEDULE, more or "")
@@ -305,12 +305,5 @@ describe("return_fee", function()
             assert.is_false(ok, terms)
             assert.matches(message, tostring(problem), 1, true)
         end
-    end)
-
-    it("needs every node to know it", function()
-        local h = test.house { rows = { "A: .." }, feature_level = 8 }
-        local files = json.encode { ["policy.lua"] = source "function() return 1 end" }
-        local _, rejection = h:run { "deploy-policy", files }
-        assert.matches("0.9.0", rejection.message, 1, true)
     end)
 end)

@@ -14,10 +14,10 @@ local COSTLY = {
 }
 local LIGHT_HOOK = "hooks = { cancel = function() for _ = 1, 15000 do end end }"
 
-local function house(orders, cost, level)
+local function house(orders, cost)
     local h = test.house { rows = { "A: .." }, areas = { FLOOR = 1000 }, events = { ["1"] = { currency = "EUR" } },
-        policy = "return policy { price = function() return 1000 end }", feature_level = level }
-    h:install(("return plugin { name = 'p', usher = '0.6', %s }"):format(COSTLY[cost or "many jobs"] or cost))
+        policy = "return policy { price = function() return 1000 end }" }
+    h:install(("return plugin { name = 'p', %s }"):format(COSTLY[cost or "many jobs"] or cost))
     for i = 1, orders do h:grants(("book 1 fan%d FLOOR*1 --method card"):format(i)) end
     h:grants "block 1 A1 FLOOR*5"
     return h
@@ -122,12 +122,6 @@ describe("removing an event with its orders", function()
         assert.equal(450000, refund)
         assert.equal("BADARG", select(2, h:run(REMOVE .. " --after $fan1")).code)
     end)
-
-    it("takes no steps during an upgrade", function()
-        local h = house(450, "many jobs", 6)
-        h:refuses(REMOVE, { code = "CONFLICT" })
-        assert.equal(450, h:grants("event 1").area_counts.booked)
-    end)
 end)
 
 describe("a cancellation whose client has gone", function()
@@ -185,11 +179,5 @@ describe("a cancellation whose client has gone", function()
         h:grants "cancel-orders last"
         h:grants "fill"
         h:grants("awaited " .. order, { event = "last" })
-    end)
-
-    it("is left to the operator while an older node may lead", function()
-        local h = house(250, nil, 6)
-        h:grants "cancel-orders 1"
-        assert.equal(50, booked_after(h, 12))
     end)
 end)

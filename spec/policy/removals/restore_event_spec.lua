@@ -90,10 +90,12 @@ describe("a booking for three events with a balance", function()
 end)
 
 describe("a payment that an undo repeats", function()
-    local function house_after_undos(count, method, level)
-        local h = test.house { rows = { "A: ..." }, policy = POLICY, feature_level = level }
+    local function house_after_undos(count, method)
+        local h = test.house { rows = { "A: ..." }, policy = POLICY }
+        h.accepts_comps = true
         h:grants "book 1 ann A1 A2 A3 --unpaid"
         h:grants("pay $ann 2000 --method " .. method)
+        h.accepts_comps = false -- An undo brings a stored comp back all the same.
         h:grants "pay $ann --method cash"
         for _ = 1, count do
             h:grants "remove-event 1 --cancel-orders"
@@ -107,19 +109,13 @@ describe("a payment that an undo repeats", function()
             for count = 1, 2 do house_after_undos(count, method):grants("cancel $ann A1", { refund_owed = 1000 }) end
         end
     end)
-
-    it("is an ordinary payment while a node could not read more", function()
-        assert.equal(0, house_after_undos(1, "elsewhere", 5):grants "cancel $ann A1".refund_owed or 0)
-    end)
 end)
 
-it("names in each entry of an undo the entry that it reverses, once all nodes can read that", function()
-    for level, expected in pairs { [5] = {}, [6] = { sale = 2, refund_withdrawn = 3 } } do
-        local h, undoes = test.house { rows = { "A: ." }, policy = POLICY, feature_level = level }, {}
-        h:play "book 1 ann A1 --method cash\ncancel-orders 1\nrestore-event 1"
-        for _, entry in ipairs(h:grants "ledger") do undoes[entry.kind] = entry.undoes end
-        assert.same(expected, undoes)
-    end
+it("names in each entry of an undo the entry that it reverses", function()
+    local h, undoes = test.house { rows = { "A: ." }, policy = POLICY }, {}
+    h:play "book 1 ann A1 --method cash\ncancel-orders 1\nrestore-event 1"
+    for _, entry in ipairs(h:grants "ledger") do undoes[entry.kind] = entry.undoes end
+    assert.same({ sale = 2, refund_withdrawn = 3 }, undoes)
 end)
 
 describe("removed-events", function()
@@ -256,7 +252,9 @@ describe("restoring an order's money", function()
     it("leaves a refund that was owed before the cancellation", function()
         for _, method in ipairs { "comp", "cash" } do
             local h = house()
+            h.accepts_comps = true
             h:play("o = book 1 ann A1 --method " .. method)
+            h.accepts_comps = false
             h:grants "pay $o 500 --method transfer --overpay"
             h:pass "1s"
             h:play "cancel-orders 1\nrestore-event 1"

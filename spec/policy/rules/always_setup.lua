@@ -40,8 +40,8 @@ local function house_with(rules, options)
 end
 
 local function asking(on)
-    return ([[return policy { usher = "0.5", questions = { { "age", "text", label = "Age", default = "adult" },
-            { "friend", "text", label = "Friend", per = "ticket" } },
+    return ([[return policy { questions = { { "age", "string", label = "Age", default = "adult" },
+            { "friend", "string", label = "Friend", per = "ticket" } },
         commands = { command { name = "invite", summary = "s", run = function(tx)
             local order = tx:book { customer = "vip", seats = { tx:event "1":seat "A4" }, rules = false }
             return tx:set_answers(order, { age = "minor" })

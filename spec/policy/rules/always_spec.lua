@@ -45,7 +45,7 @@ describe("a rule that holds always", function()
 
     it("stops a new command, and what a hook does", function()
         local house = house_with(ALWAYS):play "a = book 1 ann A3 A4=child"
-        house:install [[return plugin { name = "trim", usher = "0.4", needs = { tx = { "cancel" } },
+        house:install [[return plugin { name = "trim", needs = { tx = { "cancel" } },
             commands = { command { name = "drop-first", args = { { "order", "order" } },
                 run = function(tx, req) return tx:cancel(req.order, { req.order.seats[1] }) end } },
             hooks = { give = function(tx, order) tx:cancel(order, { order.seats[1] }) end } }]]
@@ -55,7 +55,7 @@ describe("a rule that holds always", function()
 
     it("is a plugin's too", function()
         local house = house_with "":play "a = book 1 ann A3 A4=child"
-        house:install(('return plugin { name = "family", usher = "0.4", rules = { %s } }'):format(ALWAYS))
+        house:install(('return plugin { name = "family", rules = { %s } }'):format(ALWAYS))
         house:refuses("cancel $a A3", "family/with-adult")
     end)
 
@@ -157,7 +157,7 @@ describe("a rule that holds always", function()
     it("never stops the venue", function()
         local house = house_with(ALWAYS .. ", " .. PARKING)
         house:play "a = book 1 ann A3 A4=child\nbook 1 ann CAR\nb = book 2 bob A3 A4=child"
-        house:install [[return plugin { name = "venue", usher = "0.4", needs = { tx = { "cancel", "split", "give" } },
+        house:install [[return plugin { name = "venue", needs = { tx = { "cancel", "split", "give" } },
             commands = { command { name = "force", args = { { "order", "order" } }, run = function(tx, req)
                 return tx:cancel(req.order, { req.order.seats[1] }, { force = true })
             end }, command { name = "part", args = { { "order", "order" } }, run = function(tx, req)
@@ -231,7 +231,7 @@ describe("a rule that observes", function()
 
     it("stops no sale with an error, in a plugin either", function()
         local house = house_with ""
-        house:install [[return plugin { name = "new", usher = "0.4",
+        house:install [[return plugin { name = "new",
             rules = { rule { name = "typo", observe = true, check = function(_, ask) return ask.sizes > 1 end } } }]]
         house:grants "book 1 ann A3"
         local sample = house:grants "observed-samples new/typo"[1]
@@ -289,7 +289,7 @@ describe("a rule that observes", function()
         local greedy = [[rule { name = "greedy", on = "always", observe = true,
             check = function() while true do pcall(error) end end }]]
         local house = house_with(greedy .. ", rules.party { min = 2, observe = true }")
-        house:install(('return plugin { name = "new", usher = "0.5", rules = { %s } }'):format(greedy))
+        house:install(('return plugin { name = "new", rules = { %s } }'):format(greedy))
         house:grants "book 1 ann A3"
         house:grants "book 1 ann A4"
         assert.same({ greedy = 0, ["new/greedy"] = 0, party = 2 }, counts(house))

@@ -187,7 +187,7 @@ describe("rehold", function()
         local h = test.house { rows = { "A: " .. ("."):rep(900) }, policy = [[return policy {
             rules = { require("usher.rules").rehold { cooldown = "10m" } },
             commands = { command { name = "cost", args = { { "event", "event" } }, run = function(tx, req)
-                local ask = { verb = "take", customer = "agency", seats = { req.event:seat "A900" }, hold = 1000 }
+                local ask = { verb = "take", customer = "agency", seats = { req.event:seat "A900" }, hold = "1s" }
                 return { share = tx:cost_of(function() for _ = 1, 20 do assert(tx:judge(ask)) end end) }
             end } } }]] }
         local alone = h:grants "cost 1".share
@@ -676,7 +676,7 @@ describe("a move of an order of several events", function()
             end }
             local drop = command { name = "drop", group = "orders", kind = "transaction", access = "client",
                 summary = "Keep the first place", example = "drop 7H2K", args = { { "order", "order" } },
-                run = function(tx, req) return tx:reseat(req.order, { req.order.seats[1] }) end }
+                run = function(tx, req) return tx:move(req.order, { req.order.seats[1] }) end }
             return policy { rules = { looks }, commands = { drop } }]]
         local h = test.house { policy = policy, rows = HALL, events = { "1", "2" } }
         h:play "o = book 1 ann A1 2:A1"

@@ -190,7 +190,7 @@ describe("a waiting list", function()
 
     it("finds a customer in a long list without scanning it", function()
         local h = house { policy = [[
-            local waiting = require "usher.waiting"
+            local waiting = require "features.waiting_list.queue"
             local function given(tx, req, run)
                 local before = tx:used()
                 local out = run(tx, req.event)
@@ -569,7 +569,7 @@ end)
 describe("a ticket type that no offer could have", function()
     local REFUSAL = { code = "BADARG", reason = "unknown_ticket_type" }
 
-    for title, policy in pairs { types = 'usher = "0.5", types = { "child" }, price = function() return 100 end',
+    for title, policy in pairs { types = 'types = { "child" }, price = function() return 100 end',
         price_zones = 'price = require("usher.rules").price_zones { default = { 100, child = 50 } }' } do
         it("is rejected if the policy's " .. title .. " lack it", function()
             local h = house { policy = ("return policy { %s }"):format(policy) }

@@ -1,7 +1,7 @@
 /* The fast path for bookings. When a request names a few free seats, the built-in commands `book`
  * and `hold` (lua/features/orders/commands/book.lua) do nothing but pass their arguments to
- * tx:take. Creating and garbage-collecting Lua values for those arguments costs more than the
- * booking itself. This file therefore calls the C code of tx:take directly. Rules, price functions
+ * tx:book. Creating and garbage-collecting Lua values for those arguments costs more than the
+ * booking itself. This file therefore calls the C code of tx:book directly. Rules, price functions
  * and hooks run as usual.
  *
  * The Lua commands still define the behavior. They handle all other calls, such as a call with an
@@ -124,7 +124,7 @@ static bool read_value(struct store *s, struct direct_call *d, enum argument_rol
         return v->text.len > 0;
     case ROLE_REFERENCE: d->order.payment.reference = v->text; return true;
     case ROLE_UNPAID: d->order.payment.unpaid = v->number != 0; return true;
-    case ROLE_CODE: return true; /* tx:take itself reads discount and presale codes. */
+    case ROLE_CODE: return true; /* tx:book itself reads discount and presale codes. */
     default: return false;
     }
 }

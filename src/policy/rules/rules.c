@@ -305,11 +305,10 @@ static int64_t call_price(lua_State *L, int ask, const struct ruleset *set,
     may_span_events = lua_rawget(L, ask) != LUA_TNIL || may_span_events;
     lua_pop(L, 2);
     if (may_span_events) {
-        vm_push_builtin_function(L, "engine.rule_runner", "price_ask");
-        for (int argument = 0; argument < 3; argument++) {
-            lua_pushvalue(L, -4); /* tx, ask and place. */
-        }
-        lua_call(L, 3, 1);
+        vm_push_builtin_function(L, "engine.rule_runner", "ask_for_place");
+        lua_pushvalue(L, ask);
+        lua_pushvalue(L, -3); /* The place. */
+        lua_call(L, 2, 1);
         lua_replace(L, -3);
     }
     rules_call(L, 3, 1);

@@ -84,8 +84,8 @@ static inline bool best_is_usable(struct search *s, uint32_t i)
 /* Evaluates the `seat` rules for each seat in [first, end), skipping seats that were checked
  * before. Returns false if this call rejects a seat. */
 bool best_check_seats(struct search *s, uint32_t first, uint32_t end);
-/* Returns the description of a request for these seats (struct ask), exactly as tx:take or
- * tx:reseat would pass it to the rules. `seats` lists all seats that the order would have, and
+/* Returns the description of a request for these seats (struct ask), exactly as tx:book or
+ * tx:move would pass it to the rules. `seats` lists all seats that the order would have, and
  * `gains` lists only the added ones. */
 struct ask best_ask(const struct search *s, const struct places *seats, const struct places *gains);
 /* Pushes the search's current candidate block as a Lua list of seats. If the search returns seats

@@ -306,6 +306,7 @@ static int store_run(lua_State *L)
 {
     struct state_copy *c = house_check_copy(L, 1, 2);
     lua_Integer now_ms = luaL_checkinteger(L, 4);
+    policy_accept_comps(c->policy, lua_toboolean(L, 6));
     size_t count;
     const struct span *words = house_check_words(L, 3, &count);
     const struct policy_user *user = house_check_user(L, 5);

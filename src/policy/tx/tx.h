@@ -15,7 +15,7 @@ void tx_open(lua_State *L, const luaL_Reg *more);
  * raise. */
 static inline void tx_invalidate_user(struct policy *p) { p->user_table.epoch = 0; }
 
-/* ---- The C interface to tx:take -------------------------------------------------------------- */
+/* ---- The C interface to tx:book -------------------------------------------------------------- */
 
 /* Specifies whether a new order is a hold, and how long it lasts. */
 struct hold {
@@ -35,7 +35,7 @@ struct new_order {
     struct payment_details payment;
 };
 
-/* Creates an order as tx:take does: evaluates the rules, computes the price, stores the order and
+/* Creates an order as tx:book does: evaluates the rules, computes the price, stores the order and
  * runs its hooks. Writes the order's ID to `id`. If this raises an error, the caller must undo the
  * state changes made so far. [-0, +0] */
 void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_ID_BYTES]);

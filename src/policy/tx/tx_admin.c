@@ -9,11 +9,11 @@
 #include "policy/objects/object.h"
 #include "policy/objects/object_charts.h"
 #include "policy/rules/rules.h"
-#include "policy/tx/orders/fields/legacy_notes.h"
 #include "policy/tx/orders/order_changes.h"
 #include "policy/tx/tx.h"
 #include "policy/tx/tx_plan.h"
 #include "policy/vm/vm_values.h"
+#include "store/order_fields.h"
 #include "store/time_back.h"
 
 /* ---- Events ---------------------------------------------------------------------------- */
@@ -134,7 +134,12 @@ static int tx_order_drop(lua_State *L)
     vm_push_span(L, order_id(object_order(L, 2)));
     f.id = vm_to_span(L, -1);
     do_effect(L, &f);
-    notes_drop(L, f.id);
+    /* An order from before version 0.3.0 has its fields in a note until it is migrated. */
+    char key[ORDER_NOTE_KEY_BYTES];
+    struct effect drop_note = { .kind = EFFECT_KV_SET, .id = order_note_key(f.id, key) };
+    if (store_kv(vm_store(L), drop_note.id, &(struct span){})) {
+        do_effect(L, &drop_note);
+    }
     return 0;
 }
 

@@ -1,7 +1,6 @@
 #include "policy/tx/tx_data.h"
 
 #include "policy/rules/rules.h"
-#include "policy/tx/orders/fields/legacy_notes.h"
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_json.h"
@@ -43,11 +42,7 @@ static int tx_set(lua_State *L)
     if (!lua_isnil(L, VALUE_ARG)) {
         f.text = encode_value(L, "the value");
     }
-    /* Some older policies write an order's optional fields through a special key. For such a key,
-     * order_key_set() updates the order and returns true. Other keys go to the key-value store. */
-    if (!order_key_set(L, f.id, f.text)) {
-        do_effect(L, &f);
-    }
+    do_effect(L, &f);
     return 0;
 }
 
@@ -64,9 +59,7 @@ static int tx_set_json(lua_State *L)
     if (lua_json_check(f.text, &e) != 0) {
         return vm_reject(L, &e);
     }
-    if (!order_key_set(L, f.id, f.text)) {
-        do_effect(L, &f);
-    }
+    do_effect(L, &f);
     return 0;
 }
 
@@ -76,11 +69,9 @@ static int tx_get(lua_State *L)
     enum { KEY_ARG = 2 };
     object_check_tx(L);
     struct span key = vm_check_span(L, KEY_ARG, "the key"), value;
-    /* Older policies may read an order's optional fields through a special key that is not in the
-     * store. For such a key, order_key_push() pushes the fields and returns true. */
     if (store_kv(vm_store(L), key, &value)) {
         lua_json_decode(L, value);
-    } else if (!order_key_push(L, key)) {
+    } else {
         lua_pushnil(L);
     }
     return 1;

@@ -23,7 +23,6 @@
 #define REPORTED_MAX LIST_MAX /* Maximum number of seats in each list of the result. */
 #define PLACES_ARG   4        /* The optional table from old labels to new ones. */
 #define NUMBERS_ARG  5        /* Only for tx:event_reseat. */
-#define PLACES_LEVEL 6        /* An older node cannot read a mapping of areas. */
 #define LOST_PREFIX  POLICY_INTERNAL_PREFIX "lost-places:" /* Followed by an order's ID. */
 
 #define SHARED_KEY (UINT32_C(1) << 31) /* Marks a slot whose key belongs to several seats. */
@@ -399,10 +398,6 @@ static int rechart(lua_State *L, struct reader *numbers)
     bool has_places = !lua_isnil(L, PLACES_ARG);
     if (has_places) {
         luaL_checktype(L, PLACES_ARG, LUA_TTABLE);
-    }
-    if (has_places && store_feature_level(s) < PLACES_LEVEL) {
-        return vm_rejectf(L, ERR_CONFLICT,
-                          "choosing the new seats needs version 0.6.0 on every node");
     }
     sandbox_charge(L, (uint64_t)chart_seats(ev->chart) + chart_seats(to));
     const uint32_t *areas = push_area_mapping(L, ev->chart, to);

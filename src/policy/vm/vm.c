@@ -81,6 +81,8 @@ bool ruleset_exists(const struct loaded_policy *policy, struct span name)
 
 void policy_set_venue_zone(struct policy *p, const char *zone) { p->venue_zone = zone; }
 
+void policy_accept_comps(struct policy *p, bool accepts) { p->accepts_comps = accepts; }
+
 void policy_explain_quotas(struct policy *p) { p->explains_quotas = true; }
 
 bool vm_hides(const struct policy *p, const struct order *o)

@@ -231,6 +231,7 @@ struct policy {
     const char *venue_zone;    /* See policy_options. */
     uint64_t keep_contacts_ms; /* See policy_options. */
     bool explains_quotas;      /* See policy_explain_quotas(). */
+    bool accepts_comps;        /* See policy_accept_comps(). */
     /* This member holds no data. Its address is the Lua registry key of the table that records each
      * rule's result during a dry run. */
     char trace;

@@ -87,11 +87,11 @@ lua_Integer vm_check_integer(lua_State *L, int index, const char *what)
 uint64_t vm_check_duration(lua_State *L, int index, const char *what)
 {
     uint64_t ms = 0;
-    if (lua_isinteger(L, index) && lua_tointeger(L, index) >= 0) {
-        return (uint64_t)lua_tointeger(L, index);
+    if (lua_type(L, index) == LUA_TNUMBER) {
+        vm_script_error(L, "%s needs a unit, as in \"15m\" or ms .. \"ms\"", what);
     }
     if (lua_type(L, index) != LUA_TSTRING || !text_duration_ms(vm_to_span(L, index), &ms)) {
-        vm_script_error(L, "%s must be a duration: milliseconds or a string such as \"15m\"", what);
+        vm_script_error(L, "%s must be a duration such as \"15m\"", what);
     }
     return ms;
 }

@@ -24,7 +24,7 @@ void vm_check_type(lua_State *L, int index, int type, const char *what);
 /* Returns the integer at stack index `index`. If the value is not an integer, raises an error, in
  * which `what` is used as the value's name. */
 lua_Integer vm_check_integer(lua_State *L, int index, const char *what);
-/* Returns a duration in milliseconds. The value may be an integer or a string such as "15m". */
+/* Returns the milliseconds of a string such as "15m". A number is an error, as it has no unit. */
 uint64_t vm_check_duration(lua_State *L, int index, const char *what);
 /* Returns the string at `index`. Raises a rejection if the string is longer than
  * JSON_TEXT_BYTES_MAX, or if it is neither empty nor valid JSON. */

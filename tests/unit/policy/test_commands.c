@@ -439,7 +439,7 @@ static void test_explain(void **state)
            "end "
            "}, commands = { command { name = 'gift', summary = 'past the rules', example = 'gift 1 "
            "ann A1', args = { { 'event', 'event' }, { 'customer', 'customer' }, { 'seats', 'seat', "
-           "many = true } }, run = function(tx, req) return tx:take { customer = req.customer, "
+           "many = true } }, run = function(tx, req) return tx:book { customer = req.customer, "
            "seats = req.seats, rules = false } end } } }",
            "" },
          { "book 1 bob B1", "!DENIED closed house" },

@@ -310,7 +310,7 @@ static void test_hooks_and_their_rejections(void **state)
                   "  tx:set('last', { order.id, tx:codes(order).SPRING })"
                   "  if order.customer == 'eve' and #order.seats == 1 then error 'a mistake' end"
                   "  if order.customer == 'bob' then"
-                  "    tx:take { customer = 'guide', event = '1', seats = { 'B12' } } end end } }");
+                  "    tx:book { customer = 'guide', event = '1', seats = { 'B12' } } end end } }");
 }
 
 /* Typical calls take the fast path. */

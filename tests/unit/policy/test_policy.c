@@ -57,7 +57,7 @@ static void test_order_fields(void **state)
     (void)state;
     PLAY(VENUE,
          { DO("",
-              "local o = tx:take { customer = 'ann', seats = req.seats, hold = '90s', metadata "
+              "local o = tx:hold { customer = 'ann', seats = req.seats, ttl = '90s', metadata "
               "= '{}' } local p = o.seats[2] return { st = o.status, cust = o.customer, "
               "ex = o.expires_at, first = o.first_held_at, n = #o.seats, type = p.type, label = "
               "p.label, count = o.seats[3].count, area = o.seats[3].area.name, meta = o.metadata, "
@@ -102,7 +102,7 @@ static void test_objects_expire_with_their_call(void **state)
          { DO("", "if not kept then kept = req.event return {} end return { x = kept.id }"), "" },
          { "t 1", "{}" }, { "t 1", "!INTERNAL after the call" },
          { DO("", "if not kept then kept = req.event:seat('A1') return {} end return "
-                  "tx:take { customer = 'c', seats = { kept } }"),
+                  "tx:book { customer = 'c', seats = { kept } }"),
            "" },
          { "t 1", "{}" }, { "t 1", "!INTERNAL after the call" });
 }
@@ -116,14 +116,14 @@ static void test_objects_are_read_only(void **state)
          { DO("", "tx.now = 5"), "" }, { "t 1", "!INTERNAL read-only" },
          { DO("", "rawset(req.event, 'id', 1)"), "" }, { "t 1", "!INTERNAL table expected" },
          { DO("", "return req.event.lable"), "" },
-         { "t 1", "!INTERNAL event has no field 'lable'" }, { DO("", "tx.take = type"), "" },
+         { "t 1", "!INTERNAL event has no field 'lable'" }, { DO("", "tx.book = type"), "" },
          { "t 1", "!INTERNAL the tx is read-only" }, { DO("", "return tx.nwo"), "" },
          { "t 1", "!INTERNAL tx has no field 'nwo'" }, { DO("", "return tx[1]"), "" },
          { "t 1", "!INTERNAL tx has no such field" },
          { DO("", "return { now = tx.now > 0, dry = tx.dry_run, user = tx.user }"), "" },
-         { "t 1", "{'dry':false,'now':true}" }, { DO("", "tx:take { custmer = 'c' }"), "" },
+         { "t 1", "{'dry':false,'now':true}" }, { DO("", "tx:book { custmer = 'c' }"), "" },
          { "t 1", "!INTERNAL did you mean 'customer'" },
-         { DO("", "tx.take { customer = 'c' }"), "" }, { "t 1", "!INTERNAL expected" },
+         { DO("", "tx.book { customer = 'c' }"), "" }, { "t 1", "!INTERNAL expected" },
          { DO("", "return getmetatable(tx) == false and getmetatable(req.event) == false and {}"),
            "" },
          { "t 1", "{}" });
@@ -135,7 +135,7 @@ static void test_failure_undoes_effects(void **state)
     (void)state;
     PLAY(
         VENUE,
-        { DO("", "tx:set('k', 1) tx:take { customer = 'c', seats = req.seats } "
+        { DO("", "tx:set('k', 1) tx:book { customer = 'c', seats = req.seats } "
                  "if req.mode == 'deny' then deny 'no' elseif req.mode == 'bug' then local x = nil "
                  "return x.y elseif req.mode == 'loop' then while true do end elseif req.mode == "
                  "'memory' then local s = 'x' while true do s = s .. s end elseif req.mode == "
@@ -155,9 +155,9 @@ static void test_caught_rejection_keeps_earlier_effects(void **state)
     (void)state;
     PLAY(VENUE,
          { DO("",
-              "tx:take { customer = 'ann', seats = { 'A1' }, event = req.event } local ok, e = "
-              "pcall(tx.take, tx, { customer = 'bob', seats = { 'A1' }, event = req.event }) local "
-              "o = tx:take { customer = 'bob', seats = { 'A2' }, event = req.event } return { ok = "
+              "tx:book { customer = 'ann', seats = { 'A1' }, event = req.event } local ok, e = "
+              "pcall(tx.book, tx, { customer = 'bob', seats = { 'A1' }, event = req.event }) local "
+              "o = tx:book { customer = 'bob', seats = { 'A2' }, event = req.event } return { ok = "
               "ok, code = e.code, seat = e.seat, order = o }"),
            "" },
          { "t 1", "{'ok':false,'code':'TAKEN','seat':'A1','order':{'customer':'bob','seats':["
@@ -267,7 +267,7 @@ static void test_skipping_rules_is_recorded(void **state)
     (void)state;
     PLAY(VENUE,
          { DO("rules = { function() return nil, 'never' end },",
-              "return tx:take { customer = 'c', seats = req.seats, rules = req.mode ~= 'free' }"),
+              "return tx:book { customer = 'c', seats = req.seats, rules = req.mode ~= 'free' }"),
            "" },
          { "t 1 A1", "!DENIED never" }, { "x = t 1 A1 --mode free", "{}" }, { "explain $x", "{}" },
          { DO("",
@@ -355,10 +355,10 @@ static void test_hold_limits(void **state)
 static void test_late_confirmation(void **state)
 {
     (void)state;
-    PLAY(VENUE, { DO("", "return tx:take { late = kept }"), "" },
+    PLAY(VENUE, { DO("", "return tx:book { late = kept }"), "" },
          { "policy return policy { name = 'p', commands = { command { name = 'late', kind = "
            "'transaction', group = 'g', summary = 's', example = 'late X', args = { { 'order', "
-           "'order' } }, run = function(tx, req) return tx:take { late = req.order } end } } }",
+           "'order' } }, run = function(tx, req) return tx:book { late = req.order } end } } }",
            "" },
          { "x = hold 1 ann A1 A2=kid --ttl 10 --metadata {'a':1}", "{}" },
          { "late $x", "!CONFLICT held" }, { "pass 11s", "" },
@@ -503,7 +503,7 @@ static void test_data_of_places(void **state)
         { "move $o A2 {'seat':'A4','data':{'legs':0}}", "!DENIED legs at reseat A4" },
         { "move $o A2 {'seat':'A4','data':{'price':5}}", "{'price':12}" },
         { DO("rules = { function(tx, ask) return ask.seats[1].data[2] == 'x' end },",
-             "return tx:take { customer = 'c', event = req.event, seats = { { seat = 'B1', data = "
+             "return tx:book { customer = 'c', event = req.event, seats = { { seat = 'B1', data = "
              "{ 1, 'x' } } } }"),
           "" },
         { "t 1", "{'status':'booked'}" });

@@ -234,7 +234,7 @@ static void test_order_is_reseated(void **state)
           "function(tx, req) local o = req.order local floor = o.seats[1].area local seats, why = "
           "tx:best { event = floor.event, count = req.count, order = o, leaves = { { area = floor, "
           "count = 2 } } } if not seats then return { why = why } end seats[#seats + 1] = floor "
-          "return tx:reseat(o, seats) end } } }",
+          "return tx:move(o, seats) end } } }",
           "" },
         { "seat $o 3", "{'why':'~max_per_customer'}" },
         { "seat $o 2", "{'seats':[{'seat':'A1'},{'seat':'A2'},{'seat':'FLOOR','count':1}]}" });

@@ -34,7 +34,7 @@ static void test_failed_hook_undoes_operation(void **state)
         VENUE,
         { DO("hooks = { take = function() deny 'no take' end, cancel = function() deny 'no cancel' "
              "end },",
-             "local ok, e = pcall(tx.take, tx, { customer = 'c', seats = req.seats }) return { ok "
+             "local ok, e = pcall(tx.book, tx, { customer = 'c', seats = req.seats }) return { ok "
              "= "
              "ok, why = e.message, status = req.seats[1].status }"),
           "" },
@@ -94,13 +94,13 @@ static void test_hook_depth(void **state)
 {
     (void)state;
     PLAY(VENUE,
-         { DO("hooks = { take = function(tx, o) tx:take { customer = 'c', seats = { 'FLOOR' }, "
+         { DO("hooks = { take = function(tx, o) tx:book { customer = 'c', seats = { 'FLOOR' }, "
               "event "
               "= o.event } end },",
               "return {}"),
            "" },
          { "book 1 ann A1", "!INTERNAL more than 8 deep" },
-         { DO("hooks = { take = function(tx, o) if o.customer == 'ann' then tx:take { customer = "
+         { DO("hooks = { take = function(tx, o) if o.customer == 'ann' then tx:book { customer = "
               "'gift', seats = { 'FLOOR' }, event = o.event } end end },",
               "return {}"),
            "" },

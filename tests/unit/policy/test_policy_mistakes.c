@@ -202,12 +202,12 @@ static void test_command_rejects_by_returning_nil(void **state)
 static void test_missing_tx_arguments_are_internal_errors(void **state)
 {
     (void)state;
-    PLAY(VENUE, COMMAND("", "return tx:take { customer = 'ann', seats = { 'A3' } }"),
+    PLAY(VENUE, COMMAND("", "return tx:book { customer = 'ann', seats = { 'A3' } }"),
          { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
-         COMMAND("", "return tx:take { customer = 'ann', seats = { { seat = 'A3' } } }"),
+         COMMAND("", "return tx:book { customer = 'ann', seats = { { seat = 'A3' } } }"),
          { "c", "!INTERNAL policy.lua:2: seat 'A3' has no event" },
-         COMMAND("", "return tx:take { seats = { '1:A3' } }"),
-         { "c", "!INTERNAL policy.lua:2: tx:take: customer is missing" },
+         COMMAND("", "return tx:book { seats = { '1:A3' } }"),
+         { "c", "!INTERNAL policy.lua:2: tx:book: customer is missing" },
          COMMAND("", "return tx:best { event = tx:event '1' }"),
          { "c", "!INTERNAL policy.lua:2: tx:best: count is missing" },
          COMMAND("", "return tx:best { event = tx:event '1', count = 0 }"),

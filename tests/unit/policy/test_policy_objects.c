@@ -2,22 +2,6 @@
 /* Tests that scripts cannot use an object that no longer refers to anything. */
 #include "policy_fixture.h"
 
-/* Runs steps like play_all(), at the feature level that tx:event_rechart needs. */
-static void play_at_level_2(const struct play_step *steps, size_t count)
-{
-    struct play p;
-    play_open(&p);
-    for (size_t i = 0; i < count; i++) {
-        play(&p, steps[i].line, steps[i].want);
-    }
-    play_close(&p);
-}
-#define PLAY_AT_LEVEL_2(...)                                                                       \
-    do {                                                                                           \
-        const struct play_step steps[] = { __VA_ARGS__ };                                          \
-        play_at_level_2(steps, sizeof steps / sizeof steps[0]);                                    \
-    } while (0)
-
 /* A command that runs `body`. The chart `small` has only the seats A1 and X2. */
 #define WITH_CHART(body)                                                                           \
     {                                                                                              \
@@ -47,7 +31,7 @@ static void test_long_label_prefix(void **state)
 static void test_objects_of_replaced_chart(void **state)
 {
     (void)state;
-    PLAY_AT_LEVEL_2(
+    PLAY(
         VENUE, WITH_CHART("local s = e:seat 'B3' tx:event_rechart(e, 'small') return { s.label }"),
         CHANGED("seat"),
         WITH_CHART("local s = e:seat 'A2' tx:event_set(e, { chart = 'small' }) return { s.label }"),
@@ -68,12 +52,11 @@ static void test_objects_of_replaced_chart(void **state)
 static void test_objects_that_both_charts_have(void **state)
 {
     (void)state;
-    PLAY_AT_LEVEL_2(
-        VENUE,
-        WITH_CHART("local a1, a2 = e:seat 'A1', e:seat 'A2' tx:event_rechart(e, 'small') "
-                   "return { a = a1.label, same = a1 == e:seat 'A1', x = e:rows()[1][2].label, "
-                   "old = pcall(function() return a2.label end) }"),
-        { "t 1", "{'a':'A1','same':true,'x':'X2','old':false}" });
+    PLAY(VENUE,
+         WITH_CHART("local a1, a2 = e:seat 'A1', e:seat 'A2' tx:event_rechart(e, 'small') "
+                    "return { a = a1.label, same = a1 == e:seat 'A1', x = e:rows()[1][2].label, "
+                    "old = pcall(function() return a2.label end) }"),
+         { "t 1", "{'a':'A1','same':true,'x':'X2','old':false}" });
 }
 
 /* Undoing a change of chart, or the creation of an event, invalidates the objects that were created
@@ -81,34 +64,32 @@ static void test_objects_that_both_charts_have(void **state)
 static void test_objects_of_undone_chart(void **state)
 {
     (void)state;
-    PLAY_AT_LEVEL_2(
-        VENUE,
-        WITH_CHART("local s tx:attempt(function() tx:event_rechart(e, 'small') s = e:seat 'X2' "
-                   "error 'undo' end) return { s.label }"),
-        CHANGED("seat"),
-        WITH_CHART(
-            "local s tx:attempt(function() s = tx:event_put { id = '2', chart = e.chart }:seat "
-            "'B3' "
-            "error 'undo' end) tx:event_put { id = '3', chart = 'small' } return { s.label }"),
-        CHANGED("seat"),
-        WITH_CHART("local s = e:seat 'B3' tx:attempt(function() tx:event_rechart(e, 'small') "
-                   "error 'undo' end) return { s = s.label }"),
-        { "t 1", "{'s':'B3'}" });
+    PLAY(VENUE,
+         WITH_CHART("local s tx:attempt(function() tx:event_rechart(e, 'small') s = e:seat 'X2' "
+                    "error 'undo' end) return { s.label }"),
+         CHANGED("seat"),
+         WITH_CHART(
+             "local s tx:attempt(function() s = tx:event_put { id = '2', chart = e.chart }:seat "
+             "'B3' "
+             "error 'undo' end) tx:event_put { id = '3', chart = 'small' } return { s.label }"),
+         CHANGED("seat"),
+         WITH_CHART("local s = e:seat 'B3' tx:attempt(function() tx:event_rechart(e, 'small') "
+                    "error 'undo' end) return { s = s.label }"),
+         { "t 1", "{'s':'B3'}" });
 }
 
 /* The __index function of a seat's table cannot change the chart that the caller is searching. */
 static void test_chart_cannot_change_while_seats_are_read(void **state)
 {
     (void)state;
-    PLAY_AT_LEVEL_2(
-        VENUE,
-        WITH_CHART("local seat = setmetatable({ seat = 'A1' }, { __index = function() "
-                   "tx:event_rechart(e, 'small') end }) "
-                   "return tx:best { event = e, customer = 'c', count = 1, avoid = { seat } }"),
-        { "t 1", "!INTERNAL cannot change anything" },
-        WITH_CHART("return tx:take { customer = 'c', seats = { setmetatable({ seat = 'A1' }, "
-                   "{ __index = { event = e } }) } }"),
-        { "t 1", "{'seats':[{'event':'1','seat':'A1'}]}" });
+    PLAY(VENUE,
+         WITH_CHART("local seat = setmetatable({ seat = 'A1' }, { __index = function() "
+                    "tx:event_rechart(e, 'small') end }) "
+                    "return tx:best { event = e, customer = 'c', count = 1, avoid = { seat } }"),
+         { "t 1", "!INTERNAL cannot change anything" },
+         WITH_CHART("return tx:book { customer = 'c', seats = { setmetatable({ seat = 'A1' }, "
+                    "{ __index = { event = e } }) } }"),
+         { "t 1", "{'seats':[{'event':'1','seat':'A1'}]}" });
 }
 
 int main(void)

@@ -59,7 +59,7 @@ static void test_list_emptied_by_rule(void **state)
               "for i = 1, 30000 do t[i % 100] = 'ZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZZ' .. 10000 "
               "+ i "
               "end return true end },",
-              "kept = req.seats return tx:take { customer = 'c', seats = kept }"),
+              "kept = req.seats return tx:book { customer = 'c', seats = kept }"),
            "" },
          { "t 1 A1=" TYPE " A2", "{'seats':[{'seat':'A1','type':'" TYPE "'},{'seat':'A2'}]}" });
 }
@@ -78,11 +78,11 @@ static void test_table_emptied_by_rule(void **state)
          { DO(EMPTY, "if req.mode == 'best' then kept = { count = 2, event = req.event } "
                      "kept.customer = ('c'):rep(50) local seats = tx:best(kept) or {} kept = nil "
                      "return { n = #seats } end "
-                     "if req.mode == 'confirm' then local o = tx:take { customer = 'c', seats = "
-                     "req.seats, hold = 9000 } kept = {} kept.metadata = '{\"n\":\"' .. "
+                     "if req.mode == 'confirm' then local o = tx:hold { customer = 'c', seats = "
+                     "req.seats, ttl = '9s' } kept = {} kept.metadata = '{\"n\":\"' .. "
                      "('m'):rep(40) .. '\"}' return tx:confirm(o, kept) end "
                      "kept = { seats = req.seats } kept.customer = ('c'):rep(50) "
-                     "kept.metadata = '{\"n\":\"' .. ('m'):rep(40) .. '\"}' return tx:take(kept)"),
+                     "kept.metadata = '{\"n\":\"' .. ('m'):rep(40) .. '\"}' return tx:book(kept)"),
            "" },
          { "t 1 --mode best", "{'n':2}" },
          { "t 1 A2 --mode confirm",

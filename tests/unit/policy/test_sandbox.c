@@ -418,7 +418,7 @@ static void test_unsafe_globals_are_absent(void **state)
     assert_rejected(&vm, "table.insert(table, 1)", "INTERNAL", "read-only");
     assert_rejected(&vm, "setmetatable(_ENV, {})", "INTERNAL", "protected");
     assert_rejected(&vm, "setmetatable(math, { __index = type })", "INTERNAL", "protected");
-    assert_rejected(&vm, "tx.take = 1", "INTERNAL", "read-only");
+    assert_rejected(&vm, "tx.book = 1", "INTERNAL", "read-only");
     assert_rejected(&vm, "getmetatable(tx).__index = 1", "INTERNAL", "attempt to");
     assert_rejected(&vm, "require 'io'", "INTERNAL", "not found");
     assert_rejected(&vm, "require 'usher.../../etc/passwd'", "INTERNAL", "not found");

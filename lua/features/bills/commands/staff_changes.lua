@@ -199,7 +199,7 @@ local METHOD = { "method", "string", means = "method",
 local REFERENCE = { "reference", "string", means = "reference", help = "a receipt number" }
 
 local NO_REASON = "The reason is missing"
-local BUSY = "a payment is in progress, or a node runs a version before 0.4.0."
+local BUSY = "a payment is in progress."
 local EXPIRED = "The hold has expired."
 local LIMIT = "The result would exceed a limit of the policy."
 local DENIED = "A rule rejects the change."
@@ -313,7 +313,7 @@ return {
         errors = {
             BADARG = NO_REASON .. ".",
             NOTFOUND = "The order does not exist, or has no such fee.",
-            CONFLICT = "A payment is in progress, or a node runs a version before 0.4.0.",
+            CONFLICT = "A payment is in progress.",
         },
         run = changes.command("fee-waived", waive_fee),
     },

@@ -1,5 +1,4 @@
 --- The command `waive-price`, which makes tickets of an existing order free.
-local capabilities = require "engine.capabilities"
 local changes = require "features.bills.staff_changes"
 local helpers = require "engine.order_helpers"
 local named_tickets = require "engine.named_tickets"
@@ -14,7 +13,6 @@ local function has_had_payment(tx, order)
 end
 
 local function waive_price(tx, order, req)
-    capabilities.need(tx, "free_tickets", "a free ticket")
     helpers.need_live(order)
     if has_had_payment(tx, order) then staff.require_role(tx, "manager", "waiving a price after a payment") end
     local price = order.price
@@ -46,7 +44,7 @@ return command {
         NOTFOUND = "The order does not exist, or a seat is not part of it.",
         NOPERM = "The order has had a payment, and the sender is no manager.",
         EXPIRED = "The hold has expired.",
-        CONFLICT = "The order has ended, a payment is in progress, or a node runs a version before 0.7.0.",
+        CONFLICT = "The order has ended, or a payment is in progress.",
     },
     run = named_tickets.reporting(changes.command("price-waived", waive_price), true),
 }

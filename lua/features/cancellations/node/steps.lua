@@ -51,10 +51,8 @@ function M.cancellation(event, req, on_step)
         if step.preview and total.preview then step.preview.refund = step.preview.refund + total.preview.refund end
         settle(step)
         if on_step then on_step(step) end
-        -- An older leader would repeat a dry run forever if it cannot delete the waiting list in one step.
-        local done = step.done or req.dry_run == true and step.after == after
         total.preview, total.restorable_until, after = step.preview, step.restorable_until, step.after
-        return done
+        return step.done
     end
 end
 

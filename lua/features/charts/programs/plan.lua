@@ -62,12 +62,7 @@ local function import(o)
     -- The cluster copies the warnings from `answer` into its own response.
     local plan = ('{"encoded":"%s","answer":%s}')
         :format(require("base.codecs").crypto.base64((draft:chart(o.args[1]))), response)
-    local json = program.amending(function(problem)
-        -- This binary has just accepted the same ID and chart.
-        if problem.code == "BADARG" then
-            problem.hint = "if the cluster runs an older release, use add-chart with a JSON plan"
-        end
-    end, connection.call, connection, { "add-chart", o.args[1], "--", plan })
+    local json = connection:call { "add-chart", o.args[1], "--", plan }
     printers.new(o.format):print(json)
 end
 

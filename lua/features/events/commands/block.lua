@@ -29,7 +29,6 @@ return {
         args = args_with "free_seat",
         options = { { "reason", "string", means = "text", help = "why the seats are blocked; shown to operators" } },
         errors = {
-            BADARG = "Standing places were given, and a node runs a version before 0.6.0.",
             NOTFOUND = "The event or a seat does not exist.",
             TAKEN = "A seat is held or booked, or an area has too few free places.",
         },
@@ -55,7 +54,6 @@ return {
             { "reason", "string", means = "text", help = "why the seats are unblocked; only recorded in the log" },
         },
         errors = {
-            BADARG = "Standing places were given, and a node runs a version before 0.6.0.",
             NOTFOUND = "The event or a seat does not exist.",
             CONFLICT = "A seat is not blocked, or an area has fewer blocked places.",
         },

@@ -50,7 +50,7 @@ local function is_allowed(tx, req, hold_ms, seats)
     local places = {}
     for k, seat in ipairs(seats) do places[k] = { seat = seat, type = req.seats[k].type } end
     -- `price = true` also calls the policy's price function, which can reject seats just as a rule can.
-    return tx:judge { verb = "take", customer = req.customer, seats = places, hold = hold_ms,
+    return tx:judge { verb = "take", customer = req.customer, seats = places, hold = hold_ms and hold_ms .. "ms",
         metadata = req.metadata, price = true }
 end
 
@@ -89,7 +89,8 @@ local function alternative_to(tx, req, hold_ms)
             end
         end
     end
-    local seats = alternatives.find(tx, req.seats, { customer = req.customer, hold = hold_ms, metadata = req.metadata })
+    local seats = alternatives.find(tx, req.seats,
+        { customer = req.customer, hold = hold_ms and hold_ms .. "ms", metadata = req.metadata })
     if not seats then return nil end
     if accepts_any or is_allowed(tx, req, hold_ms, seats) then return seat_arguments(req, seats, all_at_req_event) end
     return nil
@@ -102,8 +103,8 @@ local function add_alternatives(tx, req, hold_ms, denial)
     local suggested = denial.alternative or alternative_to(tx, req, hold_ms)
     local response_field, hint_prefix = "free_nearby", "free nearby: "
     if not suggested then -- There are no seats to suggest. If an area is full, suggest another standing area.
-        local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats, hold = hold_ms,
-            metadata = req.metadata, home = req.event }
+        local request = { verb = "take", customer = req.customer, seats = req.seats, gains = req.seats,
+            hold = hold_ms and hold_ms .. "ms", metadata = req.metadata, home = req.event }
         suggested = alternatives.area(tx, request, denial.seat)
         response_field, hint_prefix = "possible", "possible: "
     end
@@ -241,7 +242,7 @@ local function best(tx, req)
     if not req.book then ttl = req.ttl or shortest_ttl(tx, events) end
     local search = { event = #events > 1 and events or events[1],
         customer = req.customer, count = count, types = types, category = req.category, split = req.split,
-        hold = ttl, metadata = req.metadata, score = settings.score, orphans = settings.orphans }
+        hold = ttl and ttl .. "ms", metadata = req.metadata, score = settings.score, orphans = settings.orphans }
     local wheelchairs = wheelchair_spaces.needed(tx, events[1], search)
     local seats, reason, rejection = party_search.best(tx, search, wheelchairs)
     -- Anonymous shop visitors from one IP network can hold a seat only for a limited total time. If a chosen seat has
@@ -260,7 +261,7 @@ local function best(tx, req)
     if #choices == 0 then deny_best(req, count, reason, rejection) end
     if req.answers then answers().check(tx, choices[1], req.answers) end
     local order, denial = helpers.take_first(tx, choices,
-        with_payment(req, { customer = req.customer, hold = ttl, metadata = req.metadata }))
+        with_payment(req, { customer = req.customer, ttl = search.hold, metadata = req.metadata }))
     -- `rejection` is the rules' error for the numbered seats. If no standing area could be booked either, report that
     -- error, because the command prefers numbered seats.
     if not order and rejection then deny_best(req, count, reason, rejection) end

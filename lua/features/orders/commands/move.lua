@@ -238,7 +238,7 @@ local function add_seats(tx, req)
     order = (req.waive_price and free_tickets.move or tx.move)(tx, order, helpers.with_added(order, added))
     admissions().follow(tx, order, check_ins, places_before, {}, {}) -- Drops those of cancelled tickets.
     rule_runner.enforce_as_new(tx, order, events)
-    if req.waive_price then free_tickets.waive_added(tx, order, added, account_before) end
+    if req.waive_price then free_tickets.waive_added(tx, order, added) end
     counter.check_total(req, order)
     if req.method then counter.settle_difference(tx, order, account_before, req) end
     return order

@@ -204,7 +204,8 @@ return {
             IDs of the person and also erases their jobs and plugin data. The erased data remains in the nodes' files
             until the next `purge`.]],
         args = { { "customer", "customer", selects = true, optional = true, help = "the customer's ID" } },
-        options = { helpers.FORGET_EMAIL,
+        options = { { "email", "string", secret = true, means = "email", meta = "ADDRESS", runs = "usher:forget-email",
+                help = "erase the person who has this email address" },
             { "past", "bool", help = "also accept a former customer, whom only the history still names" } },
         errors = { BADARG = "Neither a customer nor `--email` is given, or both are.",
             NOTFOUND = "Nothing is stored about this customer now, and `--past` is not given." },

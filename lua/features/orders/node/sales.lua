@@ -1,17 +1,15 @@
 --- The trial sale of a program that holds seats and confirms them.
 -- luacheck: read globals now
-local cluster_support = require "node.scripts.cluster_support"
 local trial_sale = require "node.rehearsal.trial_sale"
 
 local CLIENT = trial_sale.CLIENT
 
 --- Reads the events until a page has some that are on sale.
 local function read_market(node)
-    local can_filter = cluster_support.has_option("usher:events", "upcoming")
     return trial_sale.try(node, function(must)
         local market, after = { events = {}, is_nearly_full = {} }, nil
         repeat
-            local options = can_filter and { "--upcoming", "--status=open", "--limit=100" } or {}
+            local options = { "--upcoming", "--status=open", "--limit=100" }
             options[#options + 1] = after and "--after=" .. after or nil
             local page = must(CLIENT, "usher:events", table.unpack(options))
             for _, event in ipairs(page) do

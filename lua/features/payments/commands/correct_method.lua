@@ -1,6 +1,5 @@
 --- The command `correct-method`, for a payment or a refund that staff have recorded with the wrong method.
 local audit = require "features.access.audit"
-local capabilities = require "engine.capabilities"
 local holders = require "features.payments.holders"
 local mistakes = require "features.payments.mistakes"
 local payment_methods = require "base.payment_methods"
@@ -46,7 +45,6 @@ end
 
 --- Returns the refund that `--refund` names, unless it was undone or is itself the first half of a correction.
 local function find_refund(tx, req)
-    capabilities.need(tx, "corrected_refunds", "--refund")
     if req.payment then deny { code = "BADARG", message = "give either --payment or --refund" } end
     payments_of(tx, req.order) -- Rejects an order with a `comp` payment.
     local found
@@ -79,7 +77,6 @@ local function reject_misspelling(method)
 end
 
 local function correct_method(tx, req)
-    capabilities.need(tx, "corrected_methods", "correct-method")
     if not is_recorded_by_hand(req.right) then
         deny { code = "BADARG", message = "the right method must be one with which staff take money, such as card" }
     end
@@ -111,7 +108,7 @@ return command {
     errors = {
         BADARG = "The method moves no money, is a provider's or is misspelt, or `--payment` is needed.",
         NOTFOUND = "The order does not exist, or staff have recorded no such entry with another method.",
-        CONFLICT = "The order has a `comp` payment, or a node runs a version before 0.7.0.",
+        CONFLICT = "The order has a `comp` payment.",
     },
     run = correct_method,
 }

@@ -57,7 +57,7 @@ end
 
 --- Validates the string `attributes.start`, and rejects the request if it is not a valid time.
 --- If the string ends in a time zone name, such as "Europe/Helsinki", the name is replaced by its UTC offset, because
---- other programs and older nodes cannot read zone names. The name is also stored in `attributes.zone`, unless that is
+--- other programs cannot read zone names. The name is also stored in `attributes.zone`, unless that is
 --- already set.
 local function normalize_start(attributes)
     local start, time_zone = attributes.start, zones()

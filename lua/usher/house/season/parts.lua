@@ -40,8 +40,7 @@ local M = {}
 ---@field without_fee? table<string, string> Why a command may take tickets back without the policy's `return_fee`.
 ---@field laws? table<string, SeasonLaw>
 ---@field occasions? table<string, fun(step: SeasonStep): any> Tells whether an accepted step is one that must occur.
----@field shipped? table<string, SeasonPart> The parts of shipped plugins that have none in an `explore.lua`, because
---- any change to a plugin's files keeps it from a cluster with older members.
+---@field shipped? table<string, SeasonPart> The parts of shipped plugins that have none in an `explore.lua`.
 ---@field left_out? table<string, string> Why a season does not send a command, or an option: `"cancel --keep"`.
 
 M.KEYS = collections.set_of "order always absent needs settings secrets hosts setup tidying closing \z

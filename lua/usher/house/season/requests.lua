@@ -30,7 +30,7 @@ function M.command(season, words, user)
         local outcome = side:finish(side:ready():call(words, user)).outcome
         return not outcome.code, outcome.code and outcome.code .. " " .. outcome.message or outcome.json, outcome.code
     end
-    local ok, text_or_code, message = house.store:run(house.vm, words, house.now, user)
+    local ok, text_or_code, message = house.store:run(house.vm, words, house.now, user, house.accepts_comps)
     return ok, ok and text_or_code or text_or_code .. " " .. message, not ok and text_or_code or nil
 end
 

@@ -68,7 +68,7 @@ Season.__index = Season
 
 local POLICY = [[local function price(_, _, place) return place.event.attributes.price or 0 end
 return policy { late_confirm = true, wait_ttl = "15m", %s
-    questions = { { "wish", "text" } },
+    questions = { { "wish", "string" } },
     commands = { %s command { name = "delete-order", access = "admin", args = { { "order", "order" } },
         run = function(tx, req) tx:order_drop(req.order) return {} end } },
     rulesets = { taxed = { price = price, charges = { { text = "Fee", per = "order", price = 150, refundable = false },

@@ -94,29 +94,18 @@ static bool push_ms(lua_State *L, uint64_t ms)
     return true;
 }
 
-/* Returns whether the function that reads a field is in a policy or a plugin that declares the
- * version of Usher that it is written for. */
-static bool reader_declares_version(lua_State *L)
+/* Returns whether the function that reads a field is in a policy or a plugin. */
+static bool is_read_by_author(lua_State *L)
 {
     lua_Debug reader;
-    if (!lua_getstack(L, 1, &reader) || !lua_getinfo(L, "Sl", &reader) || reader.currentline <= 0 ||
-        blame_is_builtin(reader.short_src)) {
-        return false;
-    }
-    int top = lua_gettop(L);
-    vm_push_builtin_function(L, "engine.bundle", "declared_version");
-    lua_pushstring(L, reader.source + 1); /* The file's name follows an "@". */
-    lua_rawgeti(L, LUA_REGISTRYINDEX, vm_of(L)->active.sets[0].ref);
-    lua_call(L, 2, 1);
-    bool declares = lua_toboolean(L, -1);
-    lua_settop(L, top);
-    return declares;
+    return lua_getstack(L, 1, &reader) && lua_getinfo(L, "Sl", &reader) && reader.currentline > 0 &&
+           !blame_is_builtin(reader.short_src);
 }
 
 /* Handles a field that only other kinds of object have, whose name is at stack index 2. */
 static bool push_foreign_field(lua_State *L, struct span id, int field)
 {
-    if (!reader_declares_version(L)) {
+    if (!is_read_by_author(L)) {
         return false;
     }
     if (field != FIELD_order) { /* Responses have the ID under that name. */

@@ -7,7 +7,6 @@
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/fields/field_changes.h"
 #include "policy/tx/orders/fields/guest_links.h"
-#include "policy/tx/orders/fields/legacy_notes.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/tx/orders/money/order_money.h"
 #include "policy/tx/orders/money/return_fees.h"
@@ -215,7 +214,7 @@ static struct finish_options read_finish_options(lua_State *L, int index, int it
     return options;
 }
 
-enum { FINISH_ORDER = 2, FINISH_STATUS, FINISH_SEATS, FINISH_OPTIONS, FINISH_ITEMS };
+enum { FINISH_ORDER = 2, FINISH_SEATS, FINISH_OPTIONS, FINISH_ITEMS };
 
 /* Applies the EFFECT_FINISH `f` to the tickets in `selected`, and reprices what remains. Returns
  * the result of lost_places(), or NULL if the order has ended. */
@@ -481,29 +480,11 @@ static int finish(lua_State *L, int final_status, const char *method)
     return 1;
 }
 
-/* Implements tx:finish(order, "released"|"cancelled"|"expired"[, seats[, options]]), which returns
- * the order. struct finish_options describes the options. */
-static int tx_finish(lua_State *L)
-{
-    object_check_tx(L);
-    lua_settop(L, FINISH_OPTIONS);
-    lua_pushnil(L);
-    int final_status = order_status_parse(vm_check_span(L, FINISH_STATUS, "the final status"));
-    /* Reject "held", "booked" and unknown names, which all parse to less than ORDER_RELEASED. */
-    if (final_status < ORDER_RELEASED) {
-        return luaL_argerror(L, FINISH_STATUS,
-                             "\"released\", \"cancelled\" or \"expired\" expected");
-    }
-    return finish(L, final_status, "tx:finish");
-}
-
-/* tx:release and tx:cancel take the arguments of tx:finish without the status. */
+/* Implements tx:release and tx:cancel, which take (order[, seats[, options]]). */
 static int finish_as(lua_State *L, int final_status, const char *method)
 {
     object_check_tx(L);
-    lua_settop(L, FINISH_OPTIONS - 1);
-    lua_pushnil(L);
-    lua_insert(L, FINISH_STATUS);
+    lua_settop(L, FINISH_OPTIONS);
     lua_pushnil(L);
     return finish(L, final_status, method);
 }
@@ -511,18 +492,18 @@ static int finish_as(lua_State *L, int final_status, const char *method)
 static int tx_release(lua_State *L) { return finish_as(L, ORDER_RELEASED, "tx:release"); }
 static int tx_cancel(lua_State *L) { return finish_as(L, ORDER_CANCELLED, "tx:cancel"); }
 
-/* tx:remove_item(order, selection[, options]) is tx:finish with only the option `items`. */
+/* tx:remove_item(order, selection[, options]) is tx:cancel with only the option `items`. */
 static int do_remove_item(lua_State *L)
 {
     enum { SELECTION_ARG = 3, OPTIONS_ARG };
     object_check_tx(L);
     lua_settop(L, OPTIONS_ARG);
     vm_check_type(L, SELECTION_ARG, LUA_TTABLE, "the selection");
-    lua_pushnil(L);
-    lua_insert(L, FINISH_SEATS);
     lua_createtable(L, 1, 0);
     lua_pushvalue(L, SELECTION_ARG);
     lua_rawseti(L, FINISH_ITEMS, 1);
+    lua_pushnil(L);
+    lua_replace(L, FINISH_SEATS);
     bool is_hold = object_order(L, FINISH_ORDER)->status == ORDER_HELD;
     return finish(L, is_hold ? ORDER_RELEASED : ORDER_CANCELLED, "tx:remove_item");
 }
@@ -699,8 +680,6 @@ static int tx_amend(lua_State *L)
     return push_order(L, f.id);
 }
 
-#define AREAS_LEVEL 6 /* An older node cannot block standing places. */
-
 /* Implements tx:block(seats [, reason]) or tx:unblock(seats), according to `kind`. */
 static int do_block(lua_State *L, enum effect_kind kind)
 {
@@ -708,12 +687,6 @@ static int do_block(lua_State *L, enum effect_kind kind)
     object_check_tx(L);
     lua_settop(L, REASON_ARG);
     const struct places *p = places_read(L, SEATS_ARG, NULL);
-    for (uint32_t i = 0; i < p->count; i++) {
-        if ((p->place[i].number & PLACE_AREA) && store_feature_level(vm_store(L)) < AREAS_LEVEL) {
-            return vm_rejectf(L, ERR_BADARG,
-                              "blocking standing places needs version 0.6.0 on every node");
-        }
-    }
     struct effect f = { .kind = kind, .places = p->place, .places_count = p->count };
     if (kind == EFFECT_BLOCK && !lua_isnil(L, REASON_ARG)) {
         f.text = vm_check_span(L, REASON_ARG, "the reason");
@@ -727,7 +700,6 @@ static int tx_unblock(lua_State *L) { return do_block(L, EFFECT_UNBLOCK); }
 
 const luaL_Reg tx_order_methods[] = {
     { "extend", tx_extend },
-    { "finish", tx_finish },
     { "split", tx_split },
     { "put_last", tx_put_last },
     { "amend", tx_amend },

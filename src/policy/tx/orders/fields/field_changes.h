@@ -22,7 +22,7 @@ struct span fields_built(lua_State *L, const struct buf *b);
 void patch_put_charges(struct buf *patch, const struct terms *t);
 void patch_put_shares(struct buf *patch, const struct terms *t);
 
-/* The details that tx:take or tx:reseat stores in the order's fields. */
+/* The details that tx:book or tx:move stores in the order's fields. */
 struct sale_details {
     const struct terms *terms; /* NULL if the request was not priced. */
     const struct places *places;

@@ -10,8 +10,6 @@
 #include "policy/vm/vm_values.h"
 #include "store/ledger/entry_rows.h"
 
-#define FREE_TICKETS_LEVEL 7 /* An older leader would charge for a move of such a ticket. */
-
 enum { ORDER_ARG = 2, OPTIONS_ARG };
 
 /* [-0, +1] */
@@ -92,9 +90,6 @@ int tx_waive_price(lua_State *L)
     struct span id = vm_to_span(L, ORDER_ARG);
     bool newest = vm_flag_member(L, OPTIONS_ARG, "newest");
     bool undo = vm_flag_member(L, OPTIONS_ARG, "undo");
-    if (!undo && store_feature_level(vm_store(L)) < FREE_TICKETS_LEVEL) {
-        vm_rejectf(L, ERR_CONFLICT, "a free ticket needs version 0.7.0 on every node");
-    }
     struct charge line = push_free_line(L);
     bool is_whole = lua_getfield(L, OPTIONS_ARG, "seats") == LUA_TNIL && !undo;
     int seats = lua_gettop(L);

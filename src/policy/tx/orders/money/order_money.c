@@ -5,13 +5,12 @@
 #include <stdlib.h>
 
 #include "base/payment_methods.h"
+#include "base/text.h"
 #include "policy/objects/orders/items.h"
 #include "policy/rules/rules.h"
 #include "policy/tx/orders/item_changes.h"
 #include "policy/vm/vm_values.h"
 #include "store/ledger/entry_rows.h"
-
-#define UNDOES_LEVEL 6 /* An older node cannot read an entry that names what it undoes. */
 
 static int64_t smaller(int64_t a, int64_t b) { return a < b ? a : b; }
 
@@ -21,6 +20,18 @@ static bool is_complimentary(struct span method)
 }
 
 static bool is_prepaid(struct span method) { return payment_method_of(method)->is_prepaid; }
+
+void money_check_method(lua_State *L, struct span method)
+{
+    /* Any other spelling would count as money. */
+    if (text_ieq(method, span_of("comp")) && !vm_of(L)->accepts_comps) {
+        struct error e = { 0 };
+        (void)error_set(&e, ERR_BADARG,
+                        "comp is not a payment method; give tickets away with --waive-price");
+        error_hint(&e, "for the tickets of an existing order, use the command waive-price");
+        vm_reject(L, &e);
+    }
+}
 
 struct span money_read_method(lua_State *L, int anchor)
 {
@@ -61,6 +72,9 @@ void money_check_details(lua_State *L, const struct payment_details *d, bool hel
     }
     if (has_payment && d->method.len == 0) {
         vm_rejectf(L, ERR_BADARG, "a payment reference needs a payment method");
+    }
+    if (!d->is_gift) {
+        money_check_method(L, d->method);
     }
     struct error e = { 0 };
     if (ledger_check_details(vm_store(L), d->method, d->reference, d->booked_ms, &e) != 0) {
@@ -228,7 +242,7 @@ void money_undo_kept(lua_State *L, struct span id, int64_t kept, uint64_t until_
                      struct span event, uint32_t sale)
 {
     struct effect f = money_effect(L, id, LEDGER_SALE);
-    f.undoes = money_undoes(vm_store(L), sale);
+    f.undoes = sale;
     f.kept = -kept;
     f.kept_lines = &(struct kept_lines){ .event = event, .undo_until_ms = until_ms };
     record_sale(L, f);
@@ -442,11 +456,6 @@ void money_refund_surplus(lua_State *L, struct span id, bool always_owed)
     }
 }
 
-uint32_t money_undoes(const struct store *s, uint32_t entry)
-{
-    return store_feature_level(s) >= UNDOES_LEVEL ? entry : 0;
-}
-
 bool period_has(const struct period *when, const struct ledger_entry *entry)
 {
     return entry->recorded_ms >= when->first_ms && entry->recorded_ms <= when->last_ms &&
@@ -517,7 +526,7 @@ static void withdraw_refunds(lua_State *L, struct span id, int64_t most, struct 
             }
             struct effect f = money_effect(L, id, LEDGER_REFUND_WITHDRAWN);
             f.payment = refund.payment;
-            f.undoes = money_undoes(s, refund.serial);
+            f.undoes = refund.serial;
             f.amount = smaller(left, refund.amount);
             left -= f.amount;
             most -= f.amount;

@@ -18,8 +18,11 @@ struct payment_details {
     int64_t owed;       /* How much of an imported order's price is still to be paid. */
     bool unpaid;
     bool imported; /* Another system has made the sale and taken the payment. */
+    bool is_gift;  /* The method is `comp`, for what tx:confirm_free gives away. */
 };
 
+/* Raises BADARG if no new payment may have this method. */
+void money_check_method(lua_State *L, struct span method);
 /* Reads the payment method from the string on top of the Lua stack. Also stores the string at stack
  * index `anchor`, so that Lua does not garbage-collect it. */
 struct span money_read_method(lua_State *L, int anchor);
@@ -95,8 +98,6 @@ struct period {
 };
 #define ANY_TIME ((struct period){ .last_ms = UINT64_MAX })
 bool period_has(const struct period *when, const struct ledger_entry *entry);
-/* Returns what an effect that reverses the ledger entry `entry` can have as `undoes`. */
-uint32_t money_undoes(const struct store *s, uint32_t entry);
 /* Reads the order's oldest entry in *when that gave money back or passed it to another order, and
  * advances when->after to it. Sets entry->amount to the part that has not been undone, and skips
  * entries without such a part. Returns false if none is left. */

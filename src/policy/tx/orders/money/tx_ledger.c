@@ -15,8 +15,6 @@
 #include "sandbox/lua_json.h"
 #include "store/order_fields.h"
 
-#define CORRECTED_REFUNDS_LEVEL 8 /* An older node rejects a refund that undoes an entry. */
-
 void money_push_entry(lua_State *L, uint32_t serial)
 {
     struct buf *json = &vm_of(L)->scratch;
@@ -154,6 +152,17 @@ static int push_results(lua_State *L, struct span id, uint32_t serial, bool is_r
     return 2;
 }
 
+/* Returns whether the entry `serial` is the order's refund of a complimentary payment. */
+static bool is_comp_refund(const struct store *s, struct span id, uint32_t serial)
+{
+    struct ledger_entry entry = { .previous = ledger_newest(s, id) };
+    while (serial != 0 && entry.previous >= serial) {
+        ledger_read(s, entry.previous, &entry);
+    }
+    return serial != 0 && entry.serial == serial && entry.kind == LEDGER_REFUND &&
+           payment_method_of(entry.method)->is_complimentary;
+}
+
 /* tx:pay(order, {method=, amount=, reference=, undoes=}) records a payment. The default amount is
  * the order's unpaid balance. Any amount beyond that balance is recorded as a refund that the
  * customer is owed. If a payment with the same method and reference exists, nothing is recorded.
@@ -177,13 +186,16 @@ static int tx_pay(lua_State *L)
         }
         return push_results(L, r.id, serial, true);
     }
+    if (!is_comp_refund(s, r.id, r.undoes)) { /* An undo brings a stored comp back. */
+        money_check_method(L, r.method);
+    }
     struct ledger_account account;
     int64_t balance = money_balance(s, r.id, &account);
     struct effect f = money_effect(L, r.id, LEDGER_PAYMENT);
     f.amount = r.amount != 0 ? r.amount : balance;
     f.method = r.method;
     f.text = r.reference;
-    f.undoes = money_undoes(s, r.undoes);
+    f.undoes = r.undoes;
     /* `elsewhere` marks an order as paid outside Usher. The order keeps that mark only if the
      * method of this payment is "elsewhere" too. */
     f.elsewhere = account.elsewhere && payment_method_of(r.method)->is_external;
@@ -259,9 +271,6 @@ static void check_mistake(lua_State *L, const struct money_request *r)
 {
     if (r->payment == 0 || r->owed || r->method.len > 0) {
         vm_rejectf(L, ERR_BADARG, "mistake needs a payment, and takes neither owed nor a method");
-    }
-    if (store_feature_level(vm_store(L)) < CORRECTED_REFUNDS_LEVEL) {
-        vm_rejectf(L, ERR_CONFLICT, "mistake needs feature level %d", CORRECTED_REFUNDS_LEVEL);
     }
 }
 
@@ -366,12 +375,12 @@ static int tx_correct_method(lua_State *L)
     f.payment = entries_check_serial(L, PAYMENT_ARG, "the payment");
     f.amount = vm_check_integer(L, AMOUNT_ARG, "the amount");
     struct span method = payment_method_recorded(vm_check_span(L, METHOD_ARG, "the method"));
+    money_check_method(L, method);
     begin_change(L, f.id);
     struct ledger_entry payment = { .previous = ledger_newest(s, f.id) };
     while (payment.payment != f.payment && payment.previous != 0) {
         ledger_read(s, payment.previous, &payment);
-        if (payment.serial == f.payment && payment.kind == LEDGER_REFUND &&
-            store_feature_level(s) >= CORRECTED_REFUNDS_LEVEL) {
+        if (payment.serial == f.payment && payment.kind == LEDGER_REFUND) {
             correct_refund(L, f, &payment, method);
             return 0;
         }
@@ -406,7 +415,7 @@ static int tx_correct_method(lua_State *L)
         do_effect(L, &owed);
     }
     do_effect(L, &f);
-    again.undoes = money_undoes(s, ledger_count(s));
+    again.undoes = ledger_count(s);
     do_effect(L, &again);
     owed.ledger_kind = LEDGER_REFUND_OWED;
     owed.payment = ledger_count(s);

@@ -1,4 +1,4 @@
-/* Prices an order whose tickets are moved, added or removed by tx:reseat. */
+/* Prices an order whose tickets are moved, added or removed by tx:move. */
 #include "policy/tx/orders/prices/party_price.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Implements tx:terms, which returns the terms of an order's tickets as a Lua value, and reads that
- * value for the option `terms` of tx:take and tx:reseat. lua/usher/types/bills.lua describes it. It
+ * value for the option `terms` of tx:book and tx:move. lua/usher/types/bills.lua describes it. It
  * does not depend on event numbers, so it can be stored and used after an event is restored. */
 #include <lauxlib.h>
 

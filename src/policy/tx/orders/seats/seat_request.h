@@ -1,4 +1,4 @@
-/* The steps that tx:take, tx:confirm and tx:reseat share.
+/* The steps that tx:hold, tx:book, tx:confirm and tx:move share.
  *
  * Each method first reads the requested seats and standing tickets. If the seats are all free,
  * it runs the rules of every event involved, and then the price function. Next it applies the
@@ -32,7 +32,7 @@ struct seat_request {
     int64_t price;
     int saved_terms; /* The stack index of the option `terms`, or 0. */
     int origins;     /* Likewise. */
-    /* For tx:take: the fields ORDER_ITEMS and ORDER_ORIGIN that the order gets or has. */
+    /* For a new order: the fields ORDER_ITEMS and ORDER_ORIGIN that the order gets or has. */
     struct span items;
     char id[ORDER_ID_BYTES], old_id[ID_BYTES_MAX];
     struct places_storage storage;
@@ -64,7 +64,7 @@ void request_read_options(lua_State *L, int index, struct seat_request *t, const
 void request_set_order(struct seat_request *t, const struct order *o);
 
 int tx_confirm(lua_State *L);
-int tx_reseat(lua_State *L);
+int tx_confirm_free(lua_State *L);
 int tx_move(lua_State *L);
 
 #endif

@@ -1,10 +1,9 @@
-/* Implements tx:confirm. An expired hold is confirmed by tx:take instead. */
+/* Implements tx:confirm and tx:confirm_free. An expired hold is confirmed by tx:book instead. */
 #include "policy/rules/kept_rules.h"
 #include "policy/tx/orders/prices/code_effects.h"
 #include "policy/tx/orders/seats/seat_request.h"
 
-/* tx:confirm(order[, options]) turns a hold into a booking and returns it. */
-int tx_confirm(lua_State *L)
+static int confirm(lua_State *L, bool is_gift)
 {
     struct seat_request t;
     request_init(&t, EFFECT_CONFIRM);
@@ -12,6 +11,9 @@ int tx_confirm(lua_State *L)
     lua_settop(L, OPTIONS_INDEX);
     const struct order *o = object_order(L, ORDER_INDEX);
     request_read_options(L, OPTIONS_INDEX, &t, "tx:confirm");
+    if (is_gift) {
+        t.payment = (struct payment_details){ .method = span_of("comp"), .is_gift = true };
+    }
     money_check_details(L, &t.payment, false); /* false: the result is not a hold. */
     request_set_order(&t, o);
     if (!t.rules) {
@@ -54,3 +56,6 @@ int tx_confirm(lua_State *L)
     object_push_order(L, t.f.id);
     return 1;
 }
+
+int tx_confirm(lua_State *L) { return confirm(L, /*is_gift=*/false); }
+int tx_confirm_free(lua_State *L) { return confirm(L, /*is_gift=*/true); }

@@ -1,4 +1,4 @@
-/* Implements tx:reseat, which moves an order to other seats. */
+/* Implements tx:move, which moves an order to other seats. */
 #include "policy/objects/orders/items.h"
 #include "policy/rules/kept_rules.h"
 #include "policy/tx/orders/fields/field_changes.h"
@@ -142,7 +142,7 @@ begin_fees(lua_State *L, int order, const struct seat_request *t, const uint32_t
 
 /* tx:move(order, seats[, {rules=, overbook=, terms=}]) replaces all of the order's tickets with
  * `seats` and returns the order. */
-static int move_order(lua_State *L, const char *method)
+int tx_move(lua_State *L)
 {
     struct seat_request t;
     request_init(&t, EFFECT_RESEAT);
@@ -153,7 +153,7 @@ static int move_order(lua_State *L, const char *method)
     /* Seat labels that specify no event refer to the order's first event. */
     const struct event *ev =
         o->places_count > 0 ? store_event_number(vm_store(L), o->places[0].event) : NULL;
-    request_read_options(L, OPTIONS_INDEX, &t, method);
+    request_read_options(L, OPTIONS_INDEX, &t, "tx:move");
     request_set_order(&t, o);
     t.places = places_read(L, SEATS_INDEX, ev);
     int prices = 0;
@@ -241,6 +241,3 @@ static int move_order(lua_State *L, const char *method)
     money_settle(L, t.f.id, price_before);
     return 1;
 }
-
-int tx_reseat(lua_State *L) { return move_order(L, "tx:reseat"); }
-int tx_move(lua_State *L) { return move_order(L, "tx:move"); }

@@ -23,8 +23,6 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-#define STANDING_LEVEL 6 /* An older node cannot exchange standing tickets. */
-
 struct side {
     int order;             /* Stack index of the order. */
     char id[ID_BYTES_MAX]; /* A copy of the ID, because effects can move orders in memory. */
@@ -493,10 +491,6 @@ int tx_swap(lua_State *L)
     const struct places *one_keeps = read_side(L, 2, 3, &one);
     const struct places *two_keeps = read_side(L, 4, 5, &two);
     if (one.at_end || two.at_end) {
-        if (store_feature_level(vm_store(L)) < STANDING_LEVEL) {
-            return vm_rejectf(L, ERR_BADARG,
-                              "swapping standing tickets needs version 0.6.0 on every node");
-        }
         put_at_end(L, &one, one_keeps);
         put_at_end(L, &two, two_keeps);
     }

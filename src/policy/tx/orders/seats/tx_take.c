@@ -1,5 +1,4 @@
-/* Implements tx:hold and tx:book, which create an order or confirm an expired hold, and tx:take,
- * which does the work of either. */
+/* Implements tx:hold and tx:book, which create an order or confirm an expired hold. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -13,7 +12,7 @@
 #include "policy/tx/tx.h"
 #include "policy/vm/vm_values.h"
 
-/* The stack indexes to which tx:take copies its options. SLOT_LATE is for the option `late`, an
+/* The stack indexes to which take() copies its options. SLOT_LATE is for the option `late`, an
  * expired hold that the caller wants to confirm. */
 enum {
     SLOT_SEATS = 3,
@@ -130,7 +129,7 @@ static void read_late_order(lua_State *L, struct seat_request *t, int order)
 enum take_field {
     TAKE_CUSTOMER,
     TAKE_SEATS,
-    TAKE_HOLD,
+    TAKE_TTL,
     TAKE_METADATA,
     TAKE_RULES,
     TAKE_OVERBOOK,
@@ -147,8 +146,8 @@ enum take_field {
     TAKE_ITEMS
 };
 
-enum take_method { METHOD_TAKE, METHOD_HOLD, METHOD_BOOK };
-static const char *const method_names[] = { "tx:take", "tx:hold", "tx:book" };
+enum take_method { METHOD_HOLD, METHOD_BOOK };
+static const char *const method_names[] = { "tx:hold", "tx:book" };
 
 #define TAKE_FIELDS(duration)                                                                      \
     {                                                                                              \
@@ -157,7 +156,7 @@ static const char *const method_names[] = { "tx:take", "tx:hold", "tx:book" };
             NULL                                                                                   \
     }
 /* tx:book has no duration. Its place holds a name that has already matched. */
-static const char *const field_names[][TAKE_ITEMS + 2] = { TAKE_FIELDS("hold"), TAKE_FIELDS("ttl"),
+static const char *const field_names[][TAKE_ITEMS + 2] = { TAKE_FIELDS("ttl"),
                                                            TAKE_FIELDS("seats") };
 
 /* Reads the argument table at stack index 2 into `t` and `hold`. Some options are also copied to
@@ -174,16 +173,9 @@ static void read_take(lua_State *L, enum take_method method, struct seat_request
             t->f.customer = vm_check_span(L, -1, "customer");
             lua_copy(L, -1, SLOT_CUSTOMER);
             break;
-        case TAKE_HOLD:
-            /* A number would be milliseconds here, and seconds for the command `hold`. */
-            if (method == METHOD_HOLD && lua_type(L, -1) != LUA_TSTRING) {
-                vm_script_error(L, "tx:hold: ttl needs a unit, as in \"15m\" or ms .. \"ms\"");
-            }
-            /* The option `hold` is a duration, or a boolean where true means the default
-             * duration. */
-            hold->has_duration = !lua_isboolean(L, -1);
-            hold->ms = hold->has_duration ? vm_check_duration(L, -1, names[i]) : 0;
-            hold->held = hold->has_duration || lua_toboolean(L, -1);
+        case TAKE_TTL:
+            hold->has_duration = true;
+            hold->ms = vm_check_duration(L, -1, "tx:hold: ttl");
             break;
         case TAKE_METADATA:
             t->f.text = vm_check_json(L, -1, "metadata");
@@ -286,7 +278,7 @@ static void make_order(lua_State *L, struct seat_request *t)
     }
 }
 
-/* Reads the seats argument of tx:take into t->places. Also sets default prices, which apply if the
+/* Reads the option `seats` into t->places. Also sets default prices, which apply if the
  * policy has no price function. The default is normally 0. If the request books the seats of an
  * expired hold, the defaults are that hold's prices. */
 static void read_places(lua_State *L, struct seat_request *t)
@@ -365,13 +357,17 @@ void take_new_order(lua_State *L, const struct new_order *order, char id[ORDER_I
     lua_settop(L, top);
 }
 
-static int tx_take(lua_State *L) { return take(L, METHOD_TAKE); }
 static int tx_hold(lua_State *L) { return take(L, METHOD_HOLD); }
 static int tx_book(lua_State *L) { return take(L, METHOD_BOOK); }
 
 const luaL_Reg tx_write_methods[] = {
-    { "take", tx_take }, { "confirm", tx_confirm }, { "reseat", tx_reseat },
-    { "swap", tx_swap }, { "give", tx_give },       { "judge", tx_judge },
-    { "hold", tx_hold }, { "book", tx_book },       { "move", tx_move },
+    { "confirm", tx_confirm },
+    { "swap", tx_swap },
+    { "give", tx_give },
+    { "judge", tx_judge },
+    { "hold", tx_hold },
+    { "book", tx_book },
+    { "move", tx_move },
+    { "confirm_free", tx_confirm_free },
     { NULL, NULL },
 };
