@@ -27,7 +27,8 @@ end
 local function bounds_of(line, is_at_limit)
     if needs_approval(line, is_at_limit) then return "--review" end
     if line.review then return line.yes and "--review --yes" or "--review" end
-    return line.yes and "--yes" or nil
+    -- Raising script.limit changes the text, with which a run is resumed only after --yes.
+    return (line.yes or is_at_limit) and "--yes" or nil
 end
 
 local function resume_command(o, script, run, is_at_limit)
