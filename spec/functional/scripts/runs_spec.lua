@@ -444,7 +444,7 @@ describe("a script's run", function()
     it("does not write with an option that its script lacks", function()
         local text = 'assert(usher.set { arg[1], #arg })'
         save(text)
-        for _, option in ipairs { "--dryrun", "--dry_run", "-n", "--confg=staging" } do
+        for _, option in ipairs { "--dryrun", "-n", "--confg=staging" } do
             assert.matches("^BADARG .*not declare the option",
                 (select(3, as("ann", "run", "--yes", path, event, option))))
         end

@@ -324,11 +324,11 @@ describe("scripts", function()
         it("and raise an error if the command is rejected", function()
             for text, want in pairs {
                 ["for _ in usher.each('orders', { event = 'nowhere' }) do end"] = "^NOTFOUND",
-                ["for _ in usher.each('event', { '1' }) do end"] = "\nBADARG event does not return a list",
-                ["for _ in usher.each('orders', { evnt = '1' }) do end"] = "script.lua:1: orders takes no argument",
-                ["for _ in usher.each { 'orders' } do end"] = "script.lua:1: usher.each takes a command",
+                ["for _ in usher.each(arg[1], { '1' }) do end"] = "^BADARG event does not return a list",
+                ["for _ in usher.each('orders', { [arg[2]] = 1 }) do end"] = ":1: orders takes no argument",
+                ["for _ in usher.each(json.decode '[1]') do end"] = "script.lua:1: usher.each takes a command",
             } do
-                local status, _, err = run(text)
+                local status, _, err = run(text, "event", "evnt") -- The check cannot know these.
                 assert.equal(1, status)
                 assert.truthy(err:find(want), err)
             end

@@ -108,7 +108,7 @@ describe("shared libraries", function()
             ["bad.lua"] = "print(" })
         has(usher(0, "run", "chores/sum.lua"), "123\n")
         assert.equal("chores/sum.lua is valid: 5 files\n", usher(0, "script", "check", "chores/sum.lua"))
-        has(usher(0, "script", "check", "chores/old.lua"), "chores/old.lua:2: engine.asks is internal")
+        has(usher(1, "script", "check", "chores/old.lua"), "chores/old.lua:2: engine.asks is internal")
         has(usher(1, "script", "check", "chores/bad.lua"), "chores/bad.lua:1:")
     end)
 

@@ -32,7 +32,9 @@ describe("scripts", function()
             cluster.write(c.dir .. "/arrived.txt", came .. " 19:55\n")
             local list = "@" .. c.dir .. "/arrived.txt"
             local _, out = shipped("release-no-shows.lua", "show", list)
-            assert.truthy(out:find("1 would be released, 1 seats would be free", 1, true), out)
+            assert.matches("no terminal", out)
+            _, out = shipped("release-no-shows.lua", "show", list, "--dry-run")
+            assert.matches("1 were released, 1 seats are free again.*nothing was changed", out)
             assert.equal(3, c:must(1, "event", "show", "--linearizable").counts.booked)
             local status
             status, out = shipped("release-no-shows.lua", "show", list, "--yes")
