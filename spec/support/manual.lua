@@ -81,7 +81,7 @@ function M.add_console_line(steps, line)
 end
 
 --- Returns a page's steps in order. Each is `{ path, text }` or `{ command, prompt, lines, truncated }`.
-function M.steps_of(text)
+local function steps_of(text)
     local steps = {}
     for language, block in text:gmatch("\n```(%l+)\n(.-\n)```") do
         local path = language == "lua" and block:match("^%-%- ([%w_./]+%.lua)\n")
@@ -191,7 +191,7 @@ function M.follow(page, setup, program) return M.follow_text(page, (page:gsub("%
 function M.follow_text(page, text, setup, program)
     local c = plugin_cluster.new { program = program }
     local reader = setmetatable({ cluster = c, dir = uv.fs_realpath(c.dir), web_port = c.port, ids = {} }, Reader)
-    local steps = M.steps_of(text)
+    local steps = steps_of(text)
     local ok, err = pcall(function()
         for _, name in ipairs { "/usher", "/usher-core" } do
             assert(uv.fs_symlink(assert(uv.fs_realpath(program or cluster.usher)), reader.dir .. name))
@@ -212,6 +212,40 @@ function M.follow_text(page, text, setup, program)
     c:close()
     if not ok then error(page .. ": " .. err, 0) end
     return #steps
+end
+
+local function without_variables(text)
+    return (text:gsub(ORDER_ID, "<order>"):gsub('"expires_at":%d+', '"expires_at":<time>')
+        :gsub('"index":%d+', '"index":<n>'):gsub("%s+$", ""))
+end
+
+local function index_of(text) return text:match('"index":(%d+)') end
+
+--- Runs a page's commands that start with `program` against a new cluster, and compares their output with the next
+--- line, in which `...` stands for any text. Order IDs, times and log indices differ between runs and are ignored.
+---@param text string
+---@param program string A pattern, such as "curl".
+---@return integer count The number of commands.
+function M.follow_requests(text, program)
+    local c = plugin_cluster.new {}
+    local _ <close> = setmetatable({}, { __close = function() c:close() end })
+    local count, order, key = 0, nil, nil
+    local indices = {} -- Maps a log index on the page to the index in this run.
+    for command, expected in text:gmatch("\n *%$ (" .. program .. " [^\n]+)\n *([^\n]*)") do
+        command = command:gsub("localhost:800(%d)", function(i) return "localhost:" .. c.port + i end)
+            :gsub("%-p 600(%d)", function(i) return "-p " .. c.nodes[i + 1].port end)
+            :gsub(ORDER_ID, function() return order end)
+            :gsub("after=(%d+)", function(index) return "after=" .. assert(indices[index], index) end)
+        local _, out, err = process.run({ "/bin/bash", "-c", command }, { env = { USHER_KEY = key } })
+        local pattern = "^" .. without_variables(expected):gsub("%p", "%%%0"):gsub("%%%.%%%.%%%.", ".*") .. "$"
+        assert(without_variables(out):find(pattern),
+            ("%s\nexpected: %s\nprinted:  %s%s"):format(command, expected, out, err))
+        order = order or out:match('"order":"(%w+)"')
+        key = key or out:match('"key":"([^"]+)"')
+        if index_of(expected) then indices[index_of(expected)] = index_of(out) end
+        count = count + 1
+    end
+    return count
 end
 
 --- The program for the core's part of the manual.
