@@ -80,7 +80,7 @@ local OBJECT_SECTIONS = {
         .. "InvoiceQuery PayableInvoice DiscountQuery PlannedChange" },
     { "Questions and guests", "Question GuestDeclaration GuestBounds GuestForm GuestSeatMap Label" },
     { "Requests", "Ask Request User" },
-    { "Transactions", "Tx OrderFilter NewOrder HoldOptions BookOptions TakeOptions MoveOptions ConfirmOptions "
+    { "Transactions", "Tx OrderFilter NewOrder HoldOptions BookOptions MoveOptions ConfirmOptions "
         .. "CancelOptions RefundOptions JobOptions BestOptions BestFailure JudgeOptions NearOptions StartFilter" },
     { "Events and seats", "Event Counts Section Row Seat Area" },
     { "Orders", "Order Place Ticket OrderLine Contact Refund LedgerEntry" },

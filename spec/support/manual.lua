@@ -252,6 +252,6 @@ end
 M.CORE = os.getenv "USHER_CORE" or cluster.usher .. "-core"
 
 --- The setup for pages that assume the sample cinema, as the tutorial loads it.
-M.CINEMA = "usher run lua/scripts/import-cinema.lua @lua/scripts/cinema.json"
+M.CINEMA = "usher run --yes lua/scripts/import-cinema.lua @lua/scripts/cinema.json"
 
 return M

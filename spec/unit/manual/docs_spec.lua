@@ -80,7 +80,7 @@ describe("the Lua API reference", function()
 
     it("hides the methods that only the built-in commands need", function()
         local page = read(docs.page)
-        assert.truthy(page:find("#### `tx:take`", 1, true))
+        assert.truthy(page:find("#### `tx:hold`", 1, true))
         assert.falsy(page:find("#### `tx:policy_put`", 1, true))
         assert.falsy(page:find("intended for the built%-in%s+commands"))
     end)

@@ -295,7 +295,6 @@ describe("the examples of commands", function()
         for i, definition in ipairs(definitions) do
             actual[i].guest = nil -- The manual describes the shop's routes elsewhere.
             actual[i].audience = definition.audience -- `commands` omits it; see command_audience_spec.lua.
-            actual[i].superseded = definition.superseded
             assert.same(actual[i], json.decode(json.encode(definition)))
         end
         assert.equal(#actual, #definitions)

@@ -33,7 +33,7 @@ describe("the manual", function()
             assert.equal(0, status, table.concat({ ... }, " ") .. "\n" .. out .. err)
             return out
         end
-        usher("run", "lua/scripts/import-cinema.lua", "@lua/scripts/cinema.json")
+        usher("run", "--yes", "lua/scripts/import-cinema.lua", "@lua/scripts/cinema.json")
         mine:catch_up()
         assert.truthy(usher("seats", "1", "--full"):find("\nA  X . .", 1, true))
         local order = usher("hold", "1", "ann", "C1", "C2"):match("order +(%w+)")
