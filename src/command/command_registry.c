@@ -26,22 +26,15 @@ struct registry_slot {
 /* The priority of a command when several have the same name. The first rank listed wins: that
  * command is visible, and the others are hidden. */
 enum rank {
-    /* The highest priority. It applies to user-defined commands, and to the built-in commands that
-     * Usher 0.1.0 already had. */
-    RANK_OWNER,
-    /* The second-highest priority. It applies to the built-in commands that Usher 0.2.0 added. It
-     * also applies to a policy's copy of any built-in command that is newer than Usher 0.1.0. */
-    RANK_YIELDS,
+    RANK_OWNER, /* The command of a policy or a script, or a built-in one with a reserved name. */
     RANK_PLUGIN,
-    RANK_NEWEST, /* A built-in command from version 0.3.0 or later. */
+    RANK_BUILT_IN,
     RANKS_COUNT
 };
 
 struct registered {
     struct command_def *def;
-    /* The built-in command that `def` has replaced, or NULL. It is kept because clients can still
-     * call it as usher:NAME. */
-    struct command_def *replaced;
+    struct command_def *replaced; /* The built-in command that `def` has replaced, or NULL. */
     enum rank rank;
     bool hidden;
     size_t next_routed; /* The position of the next command with a guest route, or visible_count. */
@@ -58,14 +51,6 @@ struct registry {
     size_t slots_count; /* A power of two, or 0. */
     uint64_t changes;
 };
-
-/* The first version of Usher. If a user's command has the name of a built-in command from this
- * version, the user has overridden that command deliberately. A clash with a later built-in command
- * may be a coincidence, because the user may have chosen the name first. */
-#define FIRST_RELEASE          "0.1.0"
-/* The last version without plugins. A plugin's command can take over the name of a built-in command
- * only if that built-in command was added after this version. */
-#define RELEASE_BEFORE_PLUGINS "0.2.0"
 
 static void free_entry(struct registered *entry)
 {
@@ -122,23 +107,33 @@ static const struct command_def *find_visible(const struct registry *r, struct s
     return slot != NULL ? slot->def : NULL;
 }
 
-/* Returns whether `def` is a built-in command that was added after the first release. Every
- * built-in command has the field `since`, which names the release that added the command. */
-static bool is_later_builtin(const struct command_def *def)
+/* Returns whether a built-in command has always existed, so that no user had its name first. */
+static bool has_reserved_name(const struct command_def *built_in)
 {
-    return def->plugin == NULL && def->since != NULL && strcmp(def->since, FIRST_RELEASE) != 0;
+    return strcmp(built_in->since, "0.1.0") == 0;
+}
+
+/* Returns whether the command that replaces `built_in` also does so as usher:NAME. A policy's
+ * always does, because it may be a check. A script's leaves Usher's own callers alone if it may
+ * have the name by chance. */
+static bool is_replaced_for_all(const struct command_def *built_in)
+{
+    return built_in->kind == COMMAND_TRANSACTION || has_reserved_name(built_in);
+}
+
+/* Returns the built-in command that the entry has or has replaced, or NULL. */
+static const struct command_def *original_of(const struct registered *entry)
+{
+    const struct command_def *def = entry->replaced != NULL ? entry->replaced : entry->def;
+    return def->plugin == NULL && def->since != NULL ? def : NULL;
 }
 
 /* Returns the command that runs when a client calls usher:NAME, or NULL if no built-in command has
- * that name. If a user's command has replaced a built-in command from version 0.1.0, returns the
- * user's command. For a newer built-in command, always returns the built-in command. */
+ * that name. */
 static const struct command_def *builtin_of(const struct registered *entry)
 {
-    const struct command_def *original = entry->replaced != NULL ? entry->replaced : entry->def;
-    if (original->plugin != NULL || original->since == NULL) {
-        return NULL;
-    }
-    return is_later_builtin(original) ? original : entry->def;
+    const struct command_def *original = original_of(entry);
+    return original != NULL && is_replaced_for_all(original) ? entry->def : original;
 }
 
 static const struct command_def *find_builtin(const struct registry *r, struct span name)
@@ -160,6 +155,26 @@ const struct command_def *registry_find(const struct registry *r, struct span na
         return find_builtin(r, span_make(name.data + n, name.len - n));
     }
     return def;
+}
+
+static bool has_name(const struct command_def *def, struct span name)
+{
+    bool is_found = text_ieq(name, span_of(def->name));
+    for (char **a = def->aliases; !is_found && a != NULL && *a != NULL; a++) {
+        is_found = text_ieq(name, span_of(*a));
+    }
+    return is_found;
+}
+
+const struct command_def *registry_built_in(const struct registry *r, struct span name)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        const struct command_def *def = original_of(&r->defs[i]);
+        if (def != NULL && has_name(def, name)) {
+            return def;
+        }
+    }
+    return NULL;
 }
 
 /* Returns the index in r->defs of the command that `def` replaces, which is the one with the same
@@ -325,43 +340,24 @@ static int check_names(const struct registry *r, const struct command_def *def, 
     return 0;
 }
 
-/* Returns the priority of `def` among the commands with the same name. `replaced` is the registered
- * command that `def` replaces, or NULL.
- *
- * From highest to lowest, the priorities are RANK_OWNER, RANK_YIELDS, RANK_PLUGIN and RANK_NEWEST.
- * A policy may contain its own copy of a built-in command. The copy gets RANK_OWNER if the command
- * existed in version 0.1.0, and RANK_YIELDS if the command is newer. */
-static enum rank rank_of(const struct command_def *def, const struct registered *replaced)
+static enum rank rank_of(const struct command_def *def, bool replaces)
 {
     if (def->plugin != NULL) {
         return RANK_PLUGIN;
     }
-    if (is_later_builtin(def)) {
-        /* A policy can contain a copy of a built-in command. `def` is such a copy if it replaces a
-         * registered command. A copy never gets RANK_NEWEST. */
-        bool newest = replaced == NULL && strcmp(def->since, RELEASE_BEFORE_PLUGINS) != 0;
-        return newest ? RANK_NEWEST : RANK_YIELDS;
-    }
-    /* Assume that `def` is a policy's copy of a built-in command if it has no `since` version,
-     * replaces an existing command, and has no aliases. */
-    bool copy = def->since == NULL && replaced != NULL && count_names(def) == 1;
-    return copy && replaced->rank != RANK_OWNER ? RANK_YIELDS : RANK_OWNER;
+    /* A user's copy of a built-in command has `since` too. */
+    bool is_users = def->since == NULL || replaces;
+    return is_users || has_reserved_name(def) ? RANK_OWNER : RANK_BUILT_IN;
 }
 
-/* Copies the staff role from `built_in` to `def`, the command that replaces `built_in`. The role is
- * not copied in these cases:
- * - `def` belongs to a plugin, or declares its own role or a different access level.
- * - `def` has no `since`, and `built_in` is from version 0.3.0 or later. The two commands may have
- *   the same name by coincidence.
- * - The command needs admin access. `def` may then be a copy from an older version, which lacks the
- *   checks that restrict what staff users may do. */
+/* Gives `def` the staff role of the command that it replaces, unless it declares a role or another
+ * access level. An admin's command gets none, because it may lack the checks that restrict what
+ * staff users may do. */
 static void inherit_staff_role(struct command_def *def, const struct command_def *built_in)
 {
-    /* Treat `def` as a copy of the built-in command if `def` has a `since` version, or if the
-     * built-in command is older than version 0.3.0. The call below tests the second condition. */
-    bool is_same_command = def->since != NULL || guest_declaration_is_inherited(built_in->since);
-    if (is_same_command && def->plugin == NULL && def->staff_role == STAFF_UNSET &&
-        def->access == built_in->access && def->access != ACCESS_ADMIN) {
+    bool is_same_command = def->since != NULL || is_replaced_for_all(built_in);
+    if (is_same_command && def->staff_role == STAFF_UNSET && def->access == built_in->access &&
+        def->access != ACCESS_ADMIN) {
         def->staff_role = built_in->staff_role;
     }
 }
@@ -477,7 +473,7 @@ int registry_add(struct registry *r, struct command_def *def, struct error *e)
     }
     size_t at = position_replaced_by(r, def);
     bool replaces = at < r->count;
-    struct registered entry = { .def = def, .rank = rank_of(def, replaces ? &r->defs[at] : NULL) };
+    struct registered entry = { .def = def, .rank = rank_of(def, replaces) };
     /* Check for name conflicts only if the command has the highest priority, RANK_OWNER. Any other
      * command is accepted, but is hidden while a higher-priority command has the same name. */
     rc = entry.rank != RANK_OWNER ? 0 : check_names(r, def, e);

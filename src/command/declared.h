@@ -37,9 +37,8 @@ struct arg_def *declared_new_arg(lua_State *L, struct command_def *def);
 /* Reads the `guest` table at stack index `t`, which declares what shop guests may do with the
  * command. Raises an error if the table does not match the command's arguments.
  *
- * That check is skipped if the table has the flag `inherited`. The flag is set when a stored policy
- * contains an old copy of a built-in command, and the copy borrows the `guest` table of the current
- * built-in command. The old copy may have different arguments, but the policy must still load. */
+ * That check is skipped if the table has the flag `inherited`. The flag is set when a policy's
+ * replacement borrows the `guest` table of a built-in command, whose arguments may differ. */
 void declared_guest(lua_State *L, int t, struct command_def *def);
 
 #endif

@@ -12,9 +12,7 @@ local function plugin(body, name, head)
     return ("%s\nreturn plugin { name = %q, %s }"):format(head or "", name or "p", body)
 end
 
-local function open(source, level)
-    return test.house { rows = { "A: ........" }, policy = source or policy "", feature_level = level }
-end
+local function open(source) return test.house { rows = { "A: ........" }, policy = source or policy "" } end
 
 local function install(source, mode)
     return { "install-plugin", json.encode { ["plugin.lua"] = source }, mode or "--yes" }
@@ -41,9 +39,9 @@ describe("a wrapper's fee for cancelling by telephone", function()
         assert.same({ 200, 2300, "booked" }, { trial.phone_fee, trial.refund_owed, house:grants "order $1".status })
         local with, without = house:grants "cancel $1 --by-phone", house:grants "cancel $2"
         assert.same({ "cancelled", 200, 2300 }, { with.status, with.phone_fee, with.settlement.hand_back })
-        assert.same({ nil, 2500 }, { without.phone_fee, without.settlement.hand_back })
+        assert.same({ nil, 2500 }, { rawget(without, "phone_fee"), without.settlement.hand_back })
         assert.equal(2300, house:grants "order $1".refund_owed)
-        assert.is_nil(house:grants "cancel $1 --by-phone".phone_fee)
+        assert.is_nil(rawget(house:grants "cancel $1 --by-phone", "phone_fee"))
     end)
 
     it("is charged once if only some seats are cancelled", function()
@@ -107,7 +105,7 @@ describe("wrappers", function()
     it("run in order around a policy's own command: the policy's, and then the plugins'", function()
         local house = open(policy(ECHO .. ("wrappers = { echo = { %s, %s } }"):format(tracing "a", tracing "b")))
         house:install(plugin(("wrappers = { echo = %s }"):format(tracing "y"), "y"))
-        house:install(plugin(("usher = '0.6', before = { 'y' }, wrappers = { echo = %s }"):format(tracing "z"), "z"))
+        house:install(plugin(("before = { 'y' }, wrappers = { echo = %s }"):format(tracing "z"), "z"))
         assert.equal(">abzy|YZBA", house:grants "echo >".text)
     end)
 
@@ -121,12 +119,11 @@ describe("wrappers", function()
         assert.equal(">a|A", house:grants "echo >".text)
     end)
 
-    it("wrap both a replacement and the built-in command that it hides", function()
+    it("wrap a replacement, also as usher:NAME", function()
         local house = open(policy('commands = { command { name = "give", run = function() return {} end } }, '
             .. wrapping("give", "return proceed(req), { seen = true }")))
-        house:grants "book 1 ann A1"
         assert.is_true(house:grants "give".seen)
-        assert.is_true(house:grants "usher:give $1 bob".seen)
+        assert.is_true(house:grants "usher:give".seen)
     end)
 
     for _, name in ipairs { "book", "hold" } do
@@ -264,12 +261,6 @@ describe("wrappers", function()
         house:install(REASONS)
         house:grants "change-plugin p enable"
         house:refuses("cancel $1", { code = "INTERNAL", message = "declares it differently" })
-    end)
-
-    it("wait until no member runs version 0.5.0", function()
-        local house, refusal = open(nil, 5), { code = "CONFLICT", message = "needs version 0.6.0 on every node" }
-        house:refuses({ "deploy-policy", PHONE_FEE }, refusal)
-        house:refuses(install(REASONS), refusal)
     end)
 end)
 

@@ -15,7 +15,8 @@ static struct span route_of(const struct http_exchange *x)
     return span_make(x->in.path.data + strlen(PREFIX), x->in.path.len - strlen(PREFIX));
 }
 
-/* Returns the built-in command that /shop/NAME or /shop/usher:NAME names, if it has a route. */
+/* Returns the built-in command that /shop/NAME or /shop/usher:NAME names, or the policy's
+ * replacement of it, if that has a route. */
 static const struct command_def *find_built_in(const struct http_exchange *x)
 {
     struct span route = route_of(x);
@@ -33,9 +34,7 @@ static const struct command_def *find_built_in(const struct http_exchange *x)
 /* Returns the command that guests reach at the request's path, or NULL. A built-in or policy
  * command that declares the route comes first, and then a plugin's.
  *
- * Otherwise a built-in command stays reachable if a user's command has taken its name. That
- * excludes the commands of 0.1.0 and 0.2.0, because a policy can replace those, and guests must
- * then use the replacement. */
+ * Otherwise a built-in command stays reachable if a plugin's or a script's command hides it. */
 static const struct command_def *find_declared(const struct http_exchange *x)
 {
     struct span route = route_of(x);
@@ -46,9 +45,7 @@ static const struct command_def *find_declared(const struct http_exchange *x)
         return found;
     }
     found = find_built_in(x);
-    return found != NULL && found->since != NULL && !guest_declaration_is_inherited(found->since)
-               ? found
-               : NULL;
+    return found != NULL && (qualified || span_is(route, found->guest->route)) ? found : NULL;
 }
 
 int shop_priority(const struct http_exchange *x)

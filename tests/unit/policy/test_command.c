@@ -608,15 +608,18 @@ static void test_later_command_yields_name_and_alias(void **state)
     assert_string_equal(registry_find(registry, span_of("repay"))->name, "refund");
 }
 
-static void test_copy_of_later_command_yields_and_stays_typed(void **state)
+static void test_replacement_counts_for_all_and_stays_typed(void **state)
 {
     (void)state;
-    add(make_later("refund", NULL));
+    add(make_later("refund", "repay"));
     add(make("refund", COMMAND_TRANSACTION, READ_NONE, NULL, 0));
-    assert_string_equal(registry_find(registry, span_of("refund"))->response, "Order");
-    assert_null(registry_owner(registry, span_of("refund")));
-    add(make("refund", COMMAND_NODE, READ_NONE, NULL, 0));
-    assert_int_equal(registry_find(registry, span_of("refund"))->kind, COMMAND_NODE);
+    const struct command_def *own = registry_find(registry, span_of("refund"));
+    assert_null(own->since);
+    assert_string_equal(own->response, "Order");
+    assert_ptr_equal(registry_find(registry, span_of("usher:refund")), own);
+    assert_string_equal(registry_built_in(registry, span_of("repay"))->since, "0.3.0");
+    assert_int_equal(try_add(make("refund", COMMAND_NODE, READ_NONE, NULL, 0), "kind cannot"),
+                     ERR_CONFLICT);
 }
 
 /* A later definition of the same kind replaces an earlier one, but cannot take another command's
@@ -762,7 +765,7 @@ int main(void)
         T(test_usage),
         T(test_definition_as_json),
         T(test_later_command_yields_name_and_alias),
-        T(test_copy_of_later_command_yields_and_stays_typed),
+        T(test_replacement_counts_for_all_and_stays_typed),
 #undef T
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

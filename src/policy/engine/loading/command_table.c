@@ -12,17 +12,17 @@
 static void push_unwrapped(lua_State *L, const char *name)
 {
     struct policy *p = vm_of(L);
-    /* A client can write usher:NAME to call a built-in command even if the policy or a plugin
-     * overrides it. `call->shadowed` is then true. The pointer comparison checks that `name` is the
-     * command that the client called. Other lookups still use the overrides. */
-    bool builtin_only = p->call != NULL && p->call->shadowed && name == p->call->def->name;
-    if (p->active.any_command && !builtin_only) {
+    /* A client can write usher:NAME to call a built-in command even if a plugin or a script
+     * hides it. `call->shadowed` is then true. The pointer comparison checks that `name` is the
+     * command that the client called. Other lookups still find the plugin's command. */
+    bool skips_plugins = p->call != NULL && p->call->shadowed && name == p->call->def->name;
+    if (p->active.any_command) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->active.commands);
         if (lua_getfield(L, -1, name) == LUA_TTABLE) {
             return;
         }
     }
-    if (p->plugins.commands != LUA_NOREF && !builtin_only) {
+    if (p->plugins.commands != LUA_NOREF && !skips_plugins) {
         lua_rawgeti(L, LUA_REGISTRYINDEX, p->plugins.commands);
         if (lua_getfield(L, -1, name) == LUA_TTABLE) {
             return;

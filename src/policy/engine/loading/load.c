@@ -4,7 +4,6 @@
 #include <lauxlib.h>
 #include <string.h>
 
-#include "base/hash.h"
 #include "base/mem.h"
 #include "command/command_lua.h"
 #include "policy/engine/loading/load.h"
@@ -330,40 +329,6 @@ void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out)
     lua_settop(L, top);
 }
 
-/* Argument 1 points to the bundle's span. */
-static int load_former_entry(lua_State *L)
-{
-    load_bundle(L, *(const struct span *)lua_touserdata(L, 1), &vm_of(L)->former.loaded);
-    return 0;
-}
-
-bool load_former(lua_State *L, uint32_t version)
-{
-    struct policy *p = vm_of(L);
-    struct loaded_policy *former = &p->former.loaded;
-    struct policy_record record = { 0 }; /* Version 0 is the default policy. */
-    if (version != 0 && !store_policy(p->store, version, &record)) {
-        return false;
-    }
-    uint64_t hash = version != 0 ? hash64(record.bundle.data, record.bundle.len) : 0;
-    if (former->sets_count > 0 && p->former.hash == hash) {
-        return true;
-    }
-    load_free(p, former);
-    int top = lua_gettop(L);
-    lua_pushcfunction(L, load_former_entry);
-    lua_pushlightuserdata(L, &record.bundle);
-    /* The request keeps half of its budget, whatever the load needs. */
-    bool is_loaded = sandbox_pcall(L, 1, 50) == LUA_OK;
-    lua_settop(L, top);
-    if (is_loaded) {
-        p->former.hash = hash;
-    } else {
-        load_free(p, former);
-    }
-    return is_loaded;
-}
-
 /* ---- Command definitions --------------------------------------------------------------------- */
 
 void load_defs(lua_State *L, const struct loaded_policy *a, int commands, struct load_defs *out)
@@ -393,33 +358,10 @@ void load_defs(lua_State *L, const struct loaded_policy *a, int commands, struct
     lua_pop(L, 1);
 }
 
-/* The registry lets usher:NAME bypass a replacement unless the built-in command is from the first
- * release, because the policy's author may not have known of a later one. A policy that declares
- * this version of Usher knows them all, so the ones that it replaces count as that old. */
-static void backdate_replaced(lua_State *L, const struct loaded_policy *a, struct load_defs *defs)
-{
-    int top = lua_gettop(L);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, a->sets[0].ref);
-    bool declares_version = lua_getfield(L, -1, "usher") != LUA_TNIL;
-    lua_rawgeti(L, LUA_REGISTRYINDEX, a->commands);
-    for (size_t i = 0; declares_version && i < defs->count; i++) {
-        if (lua_getfield(L, -1, defs->def[i]->name) != LUA_TNIL) {
-            char *first_release = copy_name(L, span_of("0.1.0"));
-            mem_free(defs->def[i]->since);
-            defs->def[i]->since = first_release;
-        }
-        lua_pop(L, 1);
-    }
-    lua_settop(L, top);
-}
-
 void load_all_defs(lua_State *L, struct loaded_policy *a, struct load_defs *out)
 {
     wrapping_load(L, a);
     load_defs(L, a, engine_of(vm_of(L))->builtin_commands, out);
-    if (a->any_command) {
-        backdate_replaced(L, a, out);
-    }
     load_defs(L, a, a->commands, out);
     plugins_load_defs(L, a, out);
 }

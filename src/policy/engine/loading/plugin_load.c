@@ -243,15 +243,9 @@ static int native_describe(lua_State *L)
     return 4;
 }
 
-/* Returns the built-in command with this name, even if a plugin has taken the name, or NULL. */
 static const struct command_def *find_builtin(lua_State *L, const char *name)
 {
-    const struct registry *registry = engine_of(vm_of(L))->registry;
-    char qualified[sizeof COMMAND_QUALIFIER + ID_BYTES_MAX];
-    (void)snprintf(qualified, sizeof qualified, COMMAND_QUALIFIER "%s", name);
-    const struct command_def *def = registry_find(registry, span_of(qualified));
-    def = def != NULL ? def : registry_find(registry, span_of(name)); /* It may be an alias. */
-    return def != NULL && def->since != NULL && def->plugin == NULL ? def : NULL;
+    return registry_built_in(engine_of(vm_of(L))->registry, span_of(name));
 }
 
 static int native_is_builtin(lua_State *L)
@@ -278,8 +272,8 @@ static int native_command_names(lua_State *L)
 }
 
 /* Returns whether plugins are forbidden to define a command with this name. The reserved names are
- * those of the built-in commands that existed before version 0.3.0, and those of the commands that
- * manage policies and plugins. */
+ * those of the built-in commands that are older than plugins, and those of the commands that manage
+ * policies and plugins. */
 static bool is_reserved_command(lua_State *L, const char *name)
 {
     const struct command_def *def = find_builtin(L, name);
