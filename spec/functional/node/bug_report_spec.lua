@@ -22,7 +22,6 @@ it("a bug report has the facts, but no secret and no personal data", function()
     local client = process.wait_for("the node", 30, function() return c:connect(1) end)
     process.wait_for("the login", 30, function() return client:call("AUTH", "admin", password) end)
     local function must(...) return json.decode((assert(client:call(...)))) end
-    process.wait_for("feature level 5", 30, function() return must "status".feature_level >= 5 end)
     must("settings-set", "mail.relay=smtp://127.0.0.1:" .. cluster.free_port(), "mail.from=" .. private(MAIL),
         "mail.user=" .. private(), "mail.password=" .. private(), "alarms.to=" .. private(MAIL),
         "alarms.heartbeat=" .. private "https://monitor.example/%s")

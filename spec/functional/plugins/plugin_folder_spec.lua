@@ -1,13 +1,11 @@
 -- Labels: slow
 -- Tests `usher plugin new` and `usher plugin test`, and that `plugin install` runs the specs first.
 local cluster = require "spec.support.cluster"
-local process = require "spec.support.process"
 
 describe("a plugin's folder", function()
     local c
     setup(function()
         c = cluster.new { n = 1 }
-        process.wait_for("feature level 3", 20, function() return c:must(1, "status").feature_level >= 3 end)
     end)
     teardown(function() c:close() end)
 

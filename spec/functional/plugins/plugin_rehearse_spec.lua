@@ -45,7 +45,6 @@ describe("plugin rehearse", function()
     setup(function()
         c = cluster.new { n = 1 }
         c:must(1, "add-event", "1", '[{"row":"A","seats":9}]')
-        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
         c:must(1, "install-plugin", bundle("", "euros"), "--yes")
         process.wait_for("its command is known", 30, function() return c:call(1, "fill", 1) end)
         for first = 251, MEMBERS, 250 do c:must(1, "fill", first) end

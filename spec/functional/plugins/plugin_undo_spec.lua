@@ -39,7 +39,6 @@ describe("a faulty migration", function()
             os.execute(("mkdir %s/%s"):format(c.dir, name))
             cluster.write(("%s/%s/plugin.lua"):format(c.dir, name), PLUGIN:format(sections))
         end
-        process.wait_for("feature level 5", 60, function() return c:must(1, "status").feature_level >= 5 end)
         usher(0, "install", c.dir .. "/one", "--yes", "--no-test")
         process.wait_for("its command is known", 30, function() return c:call(1, "fill", 1) end)
         for first = 251, accounts, 250 do c:must(1, "fill", first) end

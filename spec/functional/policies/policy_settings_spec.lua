@@ -1,6 +1,5 @@
 --- The settings that a policy declares.
 local cluster = require "spec.support.cluster"
-local process = require "spec.support.process"
 
 local function source(limit)
     return ([[local settings = require("usher.settings").declare { limit = %s, note = { "string", default = "-" } }
@@ -10,7 +9,6 @@ end
 it("the default policy has settings, which a first change deploys", function()
     local c = cluster.new { n = 1 }
     finally(function() c:close() end)
-    process.wait_for("the newest level", 20, function() return c:must(1, "status").feature_level >= 5 end)
     c:must(1, "add-event", "1", "A 1-9")
     local order = c:must(1, "book", "1", "ann", "A1").order
     local function times()
@@ -36,7 +34,6 @@ describe("a policy's settings", function()
     end
     setup(function()
         c = cluster.new { n = 1 }
-        process.wait_for("the newest level", 20, function() return c:must(1, "status").feature_level >= 5 end)
         c:must(1, "add-event", "1", "A 1-9")
     end)
     before_each(function()

@@ -33,7 +33,6 @@ describe("the evidence of a rehearsal", function()
         local port = cluster.free_port()
         web = curl.new(port)
         c = cluster.new { n = 1, profile = ('web = { listen = "localhost:%d" }'):format(port) }
-        process.wait_for("feature level 4", 30, function() return c:must(1, "status").feature_level >= 4 end)
         c:must(1, "add-event", "e", '[{"row":"A","seats":30}]', "--currency", "EUR")
         c:must(1, "deploy-policy", policy {})
         for i = 1, 3 do
