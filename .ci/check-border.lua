@@ -8,7 +8,6 @@ local tree = dofile "lua/base/source_tree.lua"
 --- These files may name the shop.
 local EXEMPT = {
     ["^lua/engine/releases/"] = "they record what earlier releases have",
-    ["^lua/moved_files%.lua$"] = "some of the core's files were once in a folder of the shop",
     ["^src/program/with_shop%.c$"] = "it assembles the program",
 }
 
@@ -63,7 +62,6 @@ for name in pairs(tree.files) do
     if program then (is_shop(name) and commands or core_commands)[program:gsub("_", "-")] = true end
 end
 for command in pairs(core_commands) do commands[command] = nil end
-for former, present in pairs(tree.former_names()) do modules[former] = modules[present] end
 for feature, part in pairs(tree.feature_parts()) do modules["features/" .. feature] = part == "shop" or nil end
 
 --- Where code has the name of a command. One without a hyphen is too often an ordinary word or a field, so it counts

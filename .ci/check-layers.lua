@@ -14,7 +14,6 @@ local LOADERS = {
     ["node/scripts/dry_run"] = "loads the module that a command declares for dry runs",
     ["node/scripts/runtime"] = "implements require for scripts and plugins",
     ["usher/rules"] = "collects usher/rules/*.lua",
-    ["usher/test"] = "implements require for specs",
     ["usher/house/season/parts"] = "finds every season.lua",
 }
 
@@ -43,22 +42,18 @@ local function is_in_boundary(file)
     end
 end
 
-local function check_boundary(where, line, code)
+local function check_boundary(where, code)
     local comparisons = code:gsub("[<>~=]=", "<"):gsub(">", "<")
     if comparisons:find "%.feature_level *<" or comparisons:find "< *[%w_.()]+%.feature_level%f[^%w_]" then
         complain(where, "this tests the feature level; name a capability in lua/engine/capabilities.lua, and call "
             .. "its `has` or `need`")
-    end
-    -- A command's `since` and the age of a user's data are facts of the interface.
-    if line:gsub('since = "0.3.0"', ""):gsub("before [%a ]*0%.3%.0", ""):find "0%.3%.0" then
-        complain(where, "only the boundary knows version 0.3.0; name the capability, or write \"an older version\"")
     end
 end
 
 -- ---- Reading the files ----
 
 local tree = dofile "lua/base/source_tree.lua"
-local sources, former_names = {}, tree.former_names()
+local sources = {}
 for name, file in pairs(tree.files) do
     sources[name] = file.path:find "%.lua$" and not name:find "_spec$" and tree.read(name) or nil
 end
@@ -72,20 +67,16 @@ for _, file in ipairs(sorted_keys(sources)) do
         number = number + 1
         local where = ("%s:%d"):format(tree.files[file].path, number)
         local code = line:gsub("^%s*%-%-.*", ""):gsub(" %-%- .*", "")
-        if not is_in_boundary(file) then check_boundary(where, line, code) end
+        if not is_in_boundary(file) then check_boundary(where, code) end
         if not is_ours then code = "" end
-        if file ~= "base/behaviours" and (code:find '[=~<>]= "0%.%d+"' or code:find 'usher[^:]*:find "^0') then
-            complain(where, "name the behaviour in lua/base/behaviours.lua, and ask its `has`")
+        if code:find '[=~<>]= "0%.%d+"' or code:find 'usher[^:]*:find "^0' then
+            complain(where, "no behaviour may depend on a declared version")
         end
         if code:find "local function reject%(" then
             complain(where, 'use require("base.errors").reject, or name the function for what it adds')
         end
         for module in code:gmatch "%f[%w_]require *[(,]? *[\"']([%w_.]+)[\"']" do
             local required = module:gsub("%.", "/")
-            if former_names[required] then
-                required = former_names[required]
-                complain(where, '%s has moved; require "%s"', module, (required:gsub("/", ".")))
-            end
             if sources[required] then requires[file][required] = requires[file][required] or where end
         end
         local is_computed = code:find '%f[%w_]require%([^")]' or code:find '%f[%w_]require%("[^"]*" *%.%.'

@@ -2,7 +2,7 @@
 ---
 --- Built-in modules have their own `require` and their own cache. A user's spec in the same state can therefore have a
 --- module of any name, and neither replaces one of ours nor receives it.
-local source, names, json, built_in, is_superseded, syntax_error = ...
+local source, names, json, built_in, syntax_error = ...
 -- Saved here, because a spec may replace the globals.
 local load, loadfile, open, set_upvalue = load, loadfile, io.open, debug.setupvalue
 
@@ -29,34 +29,15 @@ rawset(environment, "load", function(text, name, ...)
     return nil, is_file and syntax_error(text, name) or why
 end)
 
-local former_names
---- Returns the present name of each file that has moved, by its former name.
-local function moved_files()
-    former_names = former_names or built_in "base/compiled_former_names"()
-    return former_names
-end
+local function file_of(module) return (module:gsub("%.", "/")) end
 
-local function file_of(module)
-    local name = module:gsub("%.", "/")
-    return source(name) and name or moved_files()[name] or name
-end
-
-local function existing_override(name)
-    for _, root in ipairs(roots) do
+--- Returns the path of the user's file that replaces a built-in file.
+local function override_of(name)
+    for _, root in ipairs(override_folder and roots or {}) do
         local path = ("%s/%s%s.lua"):format(override_folder, root, name)
         local file <close> = open(path, "rb")
-        if file and not is_superseded(name, file:read "a" or "") then return path end
+        if file then return path end
     end
-end
-
---- Returns the path of the user's file that replaces a built-in file, under its present or a former name.
-local function override_of(name)
-    if not override_folder then return nil end
-    local path = existing_override(name)
-    for former, present in pairs(moved_files()) do
-        if present == name then path = path or existing_override(former) end
-    end
-    return path
 end
 
 local function compile(name)

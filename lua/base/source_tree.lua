@@ -1,8 +1,8 @@
 --- Finds the Lua files of a checkout, for the build, the checks and specs that `busted` runs. It is not in the binary.
 ---
---- Each part of Usher has one root: lua/ for the core, and lua/PART/ for a part on top of it. A file's name is its path
---- below its root, without ".lua". Loading this module adds the roots to `package.path`. If $USHER_PART is "core",
---- there is only the core, without the shipped plugins.
+--- Each part of Usher has one root, which has a folder features/: lua/ for the core, and lua/PART/ for a part on top of
+--- it. A file's name is its path below its root, without ".lua". Loading this module adds the roots to `package.path`.
+--- If $USHER_PART is "core", there is only the core, without the shipped plugins.
 local M = {}
 
 local TOP = debug.getinfo(1, "S").source:match "^@(.*)base/source_tree%.lua$"
@@ -26,7 +26,7 @@ M.roots = { core = TOP }
 M.files = {}
 
 local paths, is_part = lines_of "find * -type f", {}
-for _, path in ipairs(paths) do is_part[path:match "^(%w+)/moved_files%.lua$" or false] = true end
+for _, path in ipairs(paths) do is_part[path:match "^(%w+)/features/" or false] = true end
 for _, path in ipairs(paths) do
     local part, rest = path:match "^(%w+)/(.*)"
     if not part or not is_part[part] then part, rest = "core", path end
@@ -56,21 +56,6 @@ function M.names(pattern)
     local names = {}
     for name in pairs(M.files) do names[#names + 1] = name:find(pattern) and name or nil end
     table.sort(names)
-    return names
-end
-
---- Returns what base/former_names.lua describes.
----@return table<string, string>
-function M.former_names()
-    local names = {}
-    for _, root in pairs(M.roots) do
-        for former, present in pairs(dofile(root .. "moved_files.lua")) do
-            for _, name in ipairs(former:find "/$" and M.names("^" .. present) or { present }) do
-                local old = former .. name:sub(#present + 1)
-                if not M.files[old] then names[old] = name end
-            end
-        end
-    end
     return names
 end
 

@@ -1,6 +1,5 @@
 --- Finds where a user's file requires Usher's internal modules (docs/program/lua.md#what-you-can-rely-on).
 local expressions = require "checker.expressions"
-local former_names = require "base.former_names"
 
 local INTERNAL = { base = true, console = true, engine = true, features = true, node = true }
 
@@ -12,8 +11,6 @@ end
 
 local function is_internal(module, files)
     local path = module:gsub("%.", "/")
-    -- Some internal modules had names below usher. in the first releases.
-    if module:find "^usher%." then return INTERNAL[(former_names[path] or ""):match "^%a*"] end
     return INTERNAL[module:match "^(%a+)%." or ""] and not files[path .. ".lua"] and not files[path .. "/init.lua"]
 end
 

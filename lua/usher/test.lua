@@ -9,7 +9,7 @@
 ---
 --- `usher policy test DIR` runs a policy's *_spec.lua files. Plain `busted` can run them too, if it finds
 --- usher_house.so through package.cpath or in the folder of the `usher` binary whose path is in $USHER.
-local former_names = require "base.former_names" -- In a checkout, this also adds every part to package.path.
+require "base.feature_files" -- In a checkout, this adds every part to package.path.
 local explorer = require "usher.house.explorer"
 local house = require "usher.house.house"
 local property = require "usher.test.property"
@@ -18,14 +18,6 @@ local season = require "usher.house.season"
 -- Tells the Lua language server to accept any field of `assert`, because its types omit some, such as `not_equal`.
 ---@class (partial) luassert
 ---@field [string] function
-
--- Adds a module searcher, so that specs can still require renamed modules by their old names (base/former_names.lua).
--- The searcher is needed only when `busted` is run directly, because `usher policy test` resolves old names in C.
-table.insert(package.searchers, function(module)
-    local name = former_names[module:gsub("%.", "/")]
-    if not name then return nil end
-    return function() return require((name:gsub("/", "."))) end
-end)
 
 return {
     house = house.new,

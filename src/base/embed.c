@@ -43,18 +43,6 @@ const struct embed_file *embed_find_path(const char *path)
     return NULL;
 }
 
-static int compare_former_name(const void *name, const void *entry)
-{
-    return strcmp(name, ((const struct embed_rename *)entry)->former);
-}
-
-const char *embed_present_name(const char *name)
-{
-    const struct embed_rename *r =
-        bsearch(name, embed_renames, embed_renames_count, sizeof *r, compare_former_name);
-    return r != NULL ? r->present : name;
-}
-
 const char *embed_feature_file(const char *name, const char *folder)
 {
     static const char features[] = "features/";

@@ -18,11 +18,6 @@ struct embed_file {
     size_t code_len, name_at;
 };
 
-/* Maps a file's name in an earlier release to its current name (lua/base/former_names.lua). */
-struct embed_rename {
-    const char *former, *present;
-};
-
 /* A key or a prefix of keys that a feature declares (lua/engine/stored_data.lua). */
 struct embed_key {
     const char *text;
@@ -32,18 +27,12 @@ struct embed_key {
 extern const struct embed_key embed_keys[];   /* The last entry's text is NULL. */
 extern const struct embed_file embed_files[]; /* Sorted by name. The last entry's name is NULL. */
 extern const size_t embed_files_count;        /* Without that last entry. */
-/* A file can have several former names. Sorted by `former`, which is NULL in the last entry. */
-extern const struct embed_rename embed_renames[];
-extern const size_t embed_renames_count; /* Without that last entry. */
 
 const struct embed_file *embed_find(const char *name); /* Returns NULL if there is no such file. */
 
 /* Finds a built-in Lua file by its path in the source tree, such as "lua/hooks/mirror.lua". The
  * folder of its part may be left out. Returns NULL if there is no such file. */
 const struct embed_file *embed_find_path(const char *path);
-
-/* Returns the current name of a renamed file, or `name` itself if it was not renamed. */
-const char *embed_present_name(const char *name);
 
 /* Returns the file's name without its folder if it is directly in `folder` of a feature, or else
  * NULL. With the folder "commands/", "features/orders/commands/book" gives "book". */

@@ -1,7 +1,7 @@
 -- Writes the C source of the files that are compiled into the binary.
 --
---   lua embed.lua lua OUT PROJECT FILE...     embed_files[], embed_renames[] and embed_keys[] of base/embed.h, for the
---                                             parts that lua/base/source_tree.lua finds, and payment_methods[]
+--   lua embed.lua lua OUT PROJECT FILE...     embed_files[] and embed_keys[] of base/embed.h, for the parts that
+--                                             lua/base/source_tree.lua finds, and payment_methods[]
 --   lua embed.lua SCRIPT OUT PROJECT FILE...  the source that SCRIPT's function returns. It gets a table of this file's
 --                                             helpers, PROJECT and the list of the files.
 --
@@ -87,12 +87,12 @@ end
 
 local function lua_source()
     local tree = dofile(project .. "/lua/base/source_tree.lua")
-    local modules, former_names = tree.feature_files(), tree.former_names()
+    local modules = tree.feature_files()
     local is_wanted, by_name, count = {}, {}, 0
     for _, path in ipairs(paths) do is_wanted[path] = true end
     for name, file in pairs(tree.files) do by_name[name] = is_wanted[file.path] and tree.read(name) or nil end
     by_name["base/compiled_feature_files"] = "return " .. literal { lists = modules, parts = tree.feature_parts() }
-    by_name["base/compiled_former_names"], by_name["base/source_tree"] = "return " .. literal(former_names), nil
+    by_name["base/source_tree"] = nil
     by_name["base/compiled_command_parts"] = "return " .. literal(tree.command_parts())
     local catalogues = dofile(project .. "/src/languages/catalogues.lua")
     local words = catalogues.compiled_modules(function(path) return is_wanted[project .. "/" .. path] end, literal)
@@ -104,13 +104,8 @@ local function lua_source()
         return ("{ %s, %s, %s, %s, %d },\n"):format(c_string(name), c_string(part), embedded(text), embedded(code),
             name_at)
     end)
-    local renames = sorted_text(former_names, function(former, present)
-        return ("{ %s, %s },\n"):format(c_string(former), c_string(present))
-    end)
     return '#include "base/embed.h"\nconst struct embed_file embed_files[] = {\n' .. files .. "{ 0 } };\n"
         .. ("const size_t embed_files_count = %d;\n"):format(count)
-        .. "const struct embed_rename embed_renames[] = {\n" .. renames .. "{ 0, 0 } };\n"
-        .. "const size_t embed_renames_count = sizeof embed_renames / sizeof *embed_renames - 1;\n"
         .. "const struct embed_key embed_keys[] = {\n" .. declared_keys(modules) .. "{ 0, 0 } };\n"
         .. '#include "base/payment_methods.h"\n'
         .. "const struct payment_method payment_methods[] = {\n" .. payment_methods() .. "};\n"

@@ -4,7 +4,6 @@
 #include <lualib.h>
 
 #include "base/embed.h"
-#include "base/released_files.h"
 #include "sandbox/load_text.h"
 #include "sandbox/lua_json.h"
 
@@ -41,14 +40,6 @@ static int built_in_names(lua_State *L)
     return 1;
 }
 
-static int is_superseded(lua_State *L)
-{
-    size_t len;
-    const char *text = luaL_checklstring(L, 2, &len);
-    lua_pushboolean(L, released_file_is_superseded(luaL_checkstring(L, 1), text, len));
-    return 1;
-}
-
 /* syntax_error(text, chunk_name) returns why the text does not compile, with advice. */
 static int syntax_error(lua_State *L)
 {
@@ -67,9 +58,8 @@ static int open_host(lua_State *L)
     lua_pushcfunction(L, built_in_names);
     (void)lua_json_open(L, NULL);
     lua_pushcfunction(L, built_in_function);
-    lua_pushcfunction(L, is_superseded);
     lua_pushcfunction(L, syntax_error);
-    lua_call(L, 6, 1);
+    lua_call(L, 5, 1);
     lua_getfield(L, -1, "require");
     lua_setfield(L, LUA_REGISTRYINDEX, LOADER);
     return 0;

@@ -302,8 +302,9 @@ local POLICY_AND_LOG = {
         reload = "Use `usher policy deploy` to change the policy of an existing cluster." },
     { "lua", types.string, example = '"/etc/usher/lua"',
         help = "A folder laid out like the project's `lua/`. Its files replace the built-in rules, `usher.*` modules "
-            .. "and transaction commands. A file that is an unchanged copy from an earlier release is ignored. Setting "
-            .. "this key disables the C fast paths of `book` and `hold`." },
+            .. "and transaction commands. Its file `VERSION` must name this version of Usher, as `usher --version` "
+            .. "prints it, because those files change with every version. "
+            .. "Setting this key disables the C fast paths of `book` and `hold`." },
     { "scripts", types.list(types.string), example = '{ "lua/hooks/mirror.lua" }',
         help = "Lua files with hooks, timers and node commands.",
         reload = "`scripts reload` or SIGHUP reloads the list and the files." },

@@ -1,6 +1,7 @@
--- Tests Lua files that override the compiled-in ones, under both their current and their former names.
+-- Tests Lua files that override the compiled-in ones.
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local VERSION = require("base.release").VERSION
 
 local function read(path)
     local file = assert(io.open(path))
@@ -12,7 +13,11 @@ end
 describe("a folder of Lua overrides", function()
     local dir
 
-    before_each(function() dir = cluster.directory() end)
+    before_each(function()
+        dir = cluster.directory()
+        os.execute(("mkdir '%s/lua'"):format(dir))
+        cluster.write(dir .. "/lua/VERSION", VERSION .. "\n")
+    end)
     after_each(function() os.execute("rm -rf '" .. dir .. "'") end)
 
     -- Copies lua/`source` to `name` in the override folder, replacing the pattern `from` with `to`.
@@ -36,29 +41,33 @@ describe("a folder of Lua overrides", function()
         local house = require("usher.test").house { policy = "policy.lua", rows = { "A: ...." } }
         it("runs ours", function() house:refuses("best 1 ann 0", { message = "how many are you?" }) end)]]
 
-    it("replaces commands under their current and their former file names", function()
+    it("replaces commands", function()
         override("features/orders/commands/book.lua", "features/orders/commands/book.lua",
             "the count must be at least 1", "how many are you?")
         passes(COUNT)
-        os.remove(dir .. "/lua/features/orders/commands/book.lua")
-        override("features/orders/commands/book.lua", "commands/take.lua", "the count must be at least 1",
-            "how many are you?")
-        passes(COUNT)
     end)
 
-    it("replaces a command that has moved to another file since the copy was made", function()
-        override("features/events/commands/block.lua", "features/events/commands/block.lua", "\nreturn {", [[%0
-            command { name = "seats", summary = "Seats", run = function() deny "ours" end },]])
-        passes [[
-            local house = require("usher.test").house { policy = "policy.lua", rows = { "A: ...." } }
-            it("runs ours", function() house:refuses("seats", { message = "ours" }) end)]]
+    it("is refused unless it names this version", function()
+        local file = dir .. "/config.lua"
+        cluster.write(file, ('return { default = { nodes = { "a:1" }, lua = %q } }'):format(dir .. "/lua"))
+        local function check() return process.run { cluster.usher, "config", "check", "--file", file } end
+        local function assert_refused(text)
+            local status, _, err = check()
+            assert.equal(1, status)
+            assert.matches("default%.lua: .*" .. text .. ".*/lua/VERSION, or remove the key `lua`", err)
+        end
+        assert.equal(0, (check()))
+        cluster.write(dir .. "/lua/VERSION", "0.9.0\n")
+        assert_refused "was made for Usher 0%.9%.0"
+        os.remove(dir .. "/lua/VERSION")
+        assert_refused "names no version"
     end)
 
     it("may be the lua folder of a checkout", function()
         assert(os.execute(("cp -r lua '%s'"):format(dir)))
         passes [[
             local house = require("usher.test").house { rows = { "A: ...." }, policy = [=[
-                assert(require("base.former_names")["usher/policy"] and require("base.feature_files").stored[1])
+                assert(require("base.feature_files").stored[1])
                 return policy {}]=] }
             it("sells", function() house:grants "book 1 ann A1" end)]]
     end)
@@ -69,14 +78,14 @@ describe("a folder of Lua overrides", function()
             "usher/test%.lua:%d+: unexpected symbol")
     end)
 
-    it("replaces modules by their former file name, in policies and in specs", function()
-        override("engine/policy.lua", "usher/policy.lua", "function M.duration%(value%)",
+    it("replaces modules in policies and in specs", function()
+        override("engine/policy.lua", "engine/policy.lua", "function M.duration%(value%)",
             "%0 if value == '1week' then return 604800000 end")
         passes [[
             local test = require "usher.test"
             it("knows weeks", function()
                 test.house { policy = "return policy { hold_ttl = '1week', hold_max = '1week' }", rows = { "A: ...." } }
-                assert.equal(604800000, require("usher.policy").duration "1week")
+                assert.equal(604800000, require("engine.policy").duration "1week")
             end)]]
     end)
 end)
@@ -91,7 +100,7 @@ describe("usher policy test", function()
         cluster.write(dir .. "/mine_spec.lua", [[
             it("has both", function()
                 assert.equal("mine", require "engine.policy")
-                assert.equal(60000, require("usher.policy").duration "1m")
+                assert.equal("function", type(require("usher.test").house))
                 assert.equal("function", type(require("usher.rules").party))
             end)]])
         local status, out, err = process.run { cluster.usher, "policy", "test", dir }

@@ -83,8 +83,6 @@ int builtins_where(lua_State *L)
     return 1;
 }
 
-/* Does nothing if the copy has its own declaration, or if the built-in command was introduced after
- * Usher 0.2.0. */
 void builtins_inherit_guest(lua_State *L, int copy, int originals)
 {
     int top = lua_gettop(L);
@@ -107,99 +105,17 @@ void builtins_inherit_guest(lua_State *L, int copy, int originals)
     lua_settop(L, top);
 }
 
-/* An override that is based on 0.3.0 has a `guest` table without `priority`. */
-static void inherit_priority(lua_State *L, int override, int original)
-{
-    if (lua_getfield(L, original, "guest") == LUA_TTABLE &&
-        lua_getfield(L, override, "guest") == LUA_TTABLE &&
-        lua_getfield(L, -1, "priority") == LUA_TNIL) {
-        lua_getfield(L, -3, "priority");
-        lua_setfield(L, -3, "priority");
-    }
-}
-
-/* Copies the fields `since` and `guest` from the built-in commands in `file` to their overrides
- * from lua_dir. The overrides are in the table at stack index `to`.
- *
- * An override lacks these fields if it is based on a release before 0.3.0. An override needs
- * `since` to count as built-in. Otherwise it would hide a user's command with the same name.
- *
- * The built-in file runs with the modules of lua_dir, which may be too old for it. That is an error
- * only if the overrides lack `since`, because later ones work without what they would inherit.
- * [-0, +0] MAY_RAISE */
-static void inherit_declarations(lua_State *L, int to, const struct embed_file *file,
-                                 bool has_since)
-{
-    struct error e;
-    lua_newtable(L);
-    int originals = lua_gettop(L);
-    /* Run the compiled-in file itself, not its override, to get the original commands. */
-    if (sandbox_compile(L, span_make(file->text, file->len), file->name, &e) != 0) {
-        luaL_error(L, "%s", e.message);
-    }
-    int status = lua_pcall(L, 0, 1, 0);
-    if (status == LUA_ERRRUN && has_since) {
-        lua_settop(L, originals - 1);
-        return;
-    }
-    if (status != LUA_OK) {
-        lua_error(L);
-    }
-    command_table_add(L, originals, file->name, COMMAND_LIST_DEPTH);
-    int name = originals + 1, original = originals + 2, override = originals + 3;
-    for (lua_pushnil(L); lua_next(L, originals) != 0; lua_settop(L, name)) {
-        lua_pushvalue(L, name);
-        if (lua_rawget(L, to) == LUA_TTABLE && lua_getfield(L, override, "since") == LUA_TNIL) {
-            lua_getfield(L, original, "since");
-            lua_setfield(L, override, "since");
-        }
-        if (lua_istable(L, override)) {
-            builtins_inherit_guest(L, override, originals);
-            inherit_priority(L, override, original);
-        }
-    }
-    lua_pop(L, 1);
-}
-
-/* Returns whether the command on top of the stack, or the first of a list, has `since`. */
-static bool declares_since(lua_State *L)
-{
-    int top = lua_gettop(L);
-    bool found =
-        lua_istable(L, top) &&
-        lua_getfield(L, lua_geti(L, top, 1) == LUA_TTABLE ? top + 1 : top, "since") != LUA_TNIL;
-    lua_settop(L, top);
-    return found;
-}
-
 static void open_commands(lua_State *L)
 {
     lua_newtable(L);
-    lua_newtable(L);
-    int overrides = lua_gettop(L), commands = overrides - 1;
+    int commands = lua_gettop(L);
     for (const struct embed_file *f = embed_files; f->name != NULL; f++) {
         if (embed_feature_file(f->name, "commands/") != NULL) {
-            bool is_override = modules_push_builtin(L, f->name);
+            modules_push_builtin(L, f->name);
             lua_call(L, 0, 1);
-            if (is_override) {
-                lua_pushvalue(L, -1);
-                command_table_add(L, overrides, f->name, COMMAND_LIST_DEPTH);
-            }
-            bool has_since = declares_since(L);
             command_table_add(L, commands, f->name, COMMAND_LIST_DEPTH);
-            /* A file in lua_dir can override the built-in file `f`. If the overriding commands lack
-             * the field `since` or `guest`, copy that field from the built-in commands. */
-            if (engine_of(vm_of(L))->lua_dir != NULL) {
-                inherit_declarations(L, commands, f, has_since);
-            }
         }
     }
-    /* An override may have a command that has since moved to a file that is loaded later. */
-    for (lua_pushnil(L); lua_next(L, overrides) != 0; lua_rawset(L, commands)) {
-        lua_pushvalue(L, -2);
-        lua_insert(L, -2);
-    }
-    lua_pop(L, 1);
     engine_of(vm_of(L))->builtin_commands = luaL_ref(L, LUA_REGISTRYINDEX);
 }
 

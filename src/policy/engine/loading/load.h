@@ -13,8 +13,6 @@
 /* Compiles and runs a bundle and fills `out`, which must be empty. A bundle with NULL data means
  * the default policy. The caller must free `out` even if this raises an error. [-0, +0] */
 void load_bundle(lua_State *L, struct span bundle, struct loaded_policy *out);
-/* Implements `load` of struct former_policy. */
-bool load_former(lua_State *L, uint32_t version);
 /* Pushes the bundle's files as the table {file name = text}. Raises an error if the bundle is
  * damaged. [-0, +1] */
 void bundle_push_files(lua_State *L, struct span bundle);
@@ -43,9 +41,8 @@ void load_all_defs(lua_State *L, struct loaded_policy *a, struct load_defs *out)
 /* Runs the compiled-in files, defines the globals that policies use, and stores the built-in
  * commands. [-0, +0] */
 void builtins_open(lua_State *L);
-/* Adds the missing field `guest` (the permissions of shop guests) to a policy's copy of a built-in
- * command. The value comes from the current built-in command. This applies only to commands that
- * had no such field in an older release.
+/* Gives a policy's command that omits `guest` the declaration of the built-in command that it
+ * replaces, if guest_declaration_is_inherited() says so.
  *
  * `copy` is the stack index of the policy's command. `originals` is the stack index of a table that
  * maps names to built-in commands. [-0, +0] */
@@ -81,7 +78,8 @@ bool wrapping_apply(lua_State *L, const struct loaded_policy *a);
 
 /* ---- `require` (modules.c) ------------------------------------------------------------------- */
 
-/* Sets the global `require` that compiled-in files use. [-0, +0] */
+/* Sets the global `require` that compiled-in files use. Raises an error if lua_dir was not made for
+ * this version. [-0, +0] */
 void modules_open(lua_State *L);
 /* Pushes a new `require` function for compiled-in modules. It has its own cache, so it loads a
  * separate instance of each module. [-0, +1] */
@@ -89,9 +87,9 @@ void modules_push_require(lua_State *L);
 /* Loads the module `name` with the Lua global `require`, and pushes the module. [-0, +1] */
 void modules_require(lua_State *L, const char *name);
 /* Compiles a built-in Lua file, or its override in lua_dir, and pushes the chunk. `name` is a path
- * without ".lua". Raises an error if the file does not exist or does not compile. Returns
- * whether it is the override. [-0, +1] */
-bool modules_push_builtin(lua_State *L, const char *name);
+ * without ".lua". Raises an error if the file does not exist or does not compile.
+ * [-0, +1] */
+void modules_push_builtin(lua_State *L, const char *name);
 
 /* ---- Commands (command_table.c) -------------------------------------------------------------- */
 

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/embed.h"
-#include "base/released_files.h"
 #include "base/text.h"
 #include "base/text_decode.h"
 #include "policy/plugins/stored_words.h"
@@ -22,12 +21,13 @@
 /* The key under which the module cache stores its own `require` function. */
 enum { CACHE_REQUIRE_KEY = 1 };
 
-/* Appends the contents of folder/part/name.lua to the empty buffer `out`. Returns false, and leaves
- * `out` empty, if the file cannot be read or is an unchanged copy from a release. */
-static bool read_file(const char *folder, const char *part, const char *name, struct buf *out)
+/* Appends the contents of folder/part/name + extension to the empty buffer `out`. Returns false,
+ * and leaves `out` empty, if the file cannot be read. */
+static bool read_file(const char *folder, const char *part, const char *name, const char *extension,
+                      struct buf *out)
 {
     struct buf path = BUF_INIT;
-    buf_printf(&path, "%s/%s/%s.lua", folder, part, name);
+    buf_printf(&path, "%s/%s/%s%s", folder, part, name, extension);
     buf_put_u8(&path, 0);
     FILE *f = path.failed ? NULL : fopen((const char *)path.data, "rb");
     buf_free(&path);
@@ -36,8 +36,7 @@ static bool read_file(const char *folder, const char *part, const char *name, st
     }
     struct error ignored;
     /* TEXT_KEEP_LEGACY accepts bytes that are not UTF-8, which Lua comments may contain. */
-    bool ok = text_read(f, name, TEXT_KEEP_LEGACY, out, &ignored) == 0 &&
-              !released_file_is_superseded(name, out->data, out->len);
+    bool ok = text_read(f, name, TEXT_KEEP_LEGACY, out, &ignored) == 0;
     if (!ok) {
         buf_clear(out);
     }
@@ -45,8 +44,7 @@ static bool read_file(const char *folder, const char *part, const char *name, st
 }
 
 /* Appends to `out` the contents of the file in lua_dir that overrides the compiled-in file `name`.
- * The file may have its current name or the name that it had in earlier releases, and may be in the
- * folder of its part. Returns false if there is no override. */
+ * The file may be in the folder of its part. Returns false if there is no override. */
 static bool read_override(struct policy *p, const char *name, struct buf *out)
 {
     const char *folder = engine_of(p)->lua_dir;
@@ -54,15 +52,32 @@ static bool read_override(struct policy *p, const char *name, struct buf *out)
         return false;
     }
     const struct embed_file *file = embed_find(name);
-    bool found = read_file(folder, "", name, out) ||
-                 (file != NULL && read_file(folder, file->part, name, out));
-    for (const struct embed_rename *r = embed_renames; !found && r->former != NULL; r++) {
-        found = strcmp(r->present, name) == 0 && read_file(folder, "", r->former, out);
-    }
-    return found;
+    return read_file(folder, "", name, ".lua", out) ||
+           (file != NULL && read_file(folder, file->part, name, ".lua", out));
 }
 
-bool modules_push_builtin(lua_State *L, const char *name)
+/* Raises an error unless the file VERSION in the folder names this version. The internal modules
+ * change with every version, so a copy from another one may fail in the middle of a sale. */
+static void check_folder_version(lua_State *L, const char *folder)
+{
+    struct buf text = BUF_INIT;
+    char version[32] = "";
+    (void)read_file(folder, "", "VERSION", "", &text);
+    buf_put_u8(&text, 0);
+    if (!text.failed) {
+        (void)sscanf((const char *)text.data, " %31[-+.0-9A-Za-z]", version);
+    }
+    buf_free(&text);
+    if (strcmp(version, USHER_VERSION) != 0) {
+        luaL_error(L,
+                   "the folder of Lua overrides %s%s, and this is Usher " USHER_VERSION
+                   "; make your changes again in this version's files and write " USHER_VERSION
+                   " into %s/VERSION, or remove the key `lua`",
+                   version[0] != 0 ? "was made for Usher " : "names no version", version, folder);
+    }
+}
+
+void modules_push_builtin(lua_State *L, const char *name)
 {
     struct buf text = BUF_INIT;
     struct error e;
@@ -72,8 +87,7 @@ bool modules_push_builtin(lua_State *L, const char *name)
     if (file != NULL) {
         source = span_make(file->text, file->len);
     }
-    bool is_override = read_override(vm_of(L), name, &text);
-    if (is_override) {
+    if (read_override(vm_of(L), name, &text)) {
         source = span_make((const char *)text.data, text.len);
     }
     char chunk_name[ID_BYTES_MAX + 8]; /* Has room for the suffix ".lua". */
@@ -84,7 +98,6 @@ bool modules_push_builtin(lua_State *L, const char *name)
     if (rc != 0) {
         luaL_error(L, "%s", e.message);
     }
-    return is_override;
 }
 
 /* Converts "usher.rules" to "usher/rules". Returns false if the name is empty or too long. */
@@ -155,9 +168,7 @@ static int require(lua_State *L)
         return luaL_error(L, "require: invalid module name");
     }
     lua_pushvalue(L, lua_upvalueindex(1)); /* Push LOADED. */
-    /* Push KEY. embed_present_name() maps the old name of a renamed module to its new name, so both
-     * names load the same instance. */
-    lua_pushstring(L, embed_present_name(path));
+    lua_pushstring(L, path);               /* Push KEY. */
     lua_pushvalue(L, KEY);
     int found = lua_rawget(L, LOADED);
     if (found == LUA_TLIGHTUSERDATA) {
@@ -169,8 +180,8 @@ static int require(lua_State *L)
         return 1;
     }
     lua_pop(L, 1);
-    check_module(L, name.data, embed_present_name(path));
-    modules_push_builtin(L, embed_present_name(path)); /* Push CHUNK. */
+    check_module(L, name.data, path);
+    modules_push_builtin(L, path); /* Push CHUNK. */
     /* Make this same `require` function available to the module's code. */
     lua_rawgeti(L, LOADED, CACHE_REQUIRE_KEY);
     sandbox_chunk_global(L, CHUNK, "require");
@@ -244,6 +255,10 @@ void modules_push_require(lua_State *L)
 
 void modules_open(lua_State *L)
 {
+    const char *folder = engine_of(vm_of(L))->lua_dir;
+    if (folder != NULL) {
+        check_folder_version(L, folder);
+    }
     modules_push_require(L);
     sandbox_set_global(L, "require");
 }
