@@ -143,11 +143,9 @@ struct span order_fields_find(struct span fields, enum order_field tag);
  * ascending order of tags that fit in ORDER_FIELDS_BYTES_MAX. If `patch` is true, the bytes are an
  * update to those fields, in which a value may be empty. */
 bool order_fields_valid(struct span fields, bool patch);
-/* order_row_put_json() appends one record (row) of an order field as a JSON object.
- * order_list_put_json() appends all records of a SHAPE_LIST field as a JSON array. Empty and zero
- * columns are omitted, except for those of the type COLUMN_INT. */
+/* Appends one record (row) of an order field as a JSON object. Empty and zero columns are omitted,
+ * except for those of the type COLUMN_INT. */
 void order_row_put_json(struct buf *out, enum order_field tag, const struct order_row *row);
-void order_list_put_json(struct buf *out, enum order_field tag, struct span value);
 /* Appends a JSON member for each field of the order that is SHOWN_WITH_ORDER. A row with one column
  * is written as that column's value. A ticket without a row is {}, or null for a text or number. */
 void order_put_shown_fields(struct buf *out, const struct store *s, const struct order *o);
@@ -172,20 +170,15 @@ void order_fields_merge(struct buf *out, struct span fields, struct span patch);
 /* ---- Orders from before feature level 3 (legacy_orders.c) ---- */
 
 /* An order in the legacy format stores some of its fields in a JSON object, called its "note".
- * These are the fields whose number in enum order_field is at most ORDER_NOTE_LAST. */
-#define ORDER_NOTE_LAST      ORDER_NOTE_REST
+ * These are the fields up to ORDER_NOTE_REST in enum order_field. */
 #define ORDER_NOTE_PREFIX    "\1order:"
 #define ORDER_NOTE_KEY_BYTES (ID_BYTES_MAX + 8)
 /* Builds the key under which an order's legacy JSON note is stored. The result points into
  * `out`. */
 struct span order_note_key(struct span order, char out[ORDER_NOTE_KEY_BYTES]);
 /* Converts an order's legacy JSON note to encoded fields and appends them to `out`. Returns the
- * booking time in the note, or 0. If `patch` is true, the output is a patch for an order's existing
- * fields. That patch also deletes the fields that are missing from the note. */
-uint64_t order_note_parse(struct span note, bool patch, struct buf *out);
-/* Appends an order's fields and booking time to `out`, in the legacy JSON format (the "note").
- * `booked_ms` is 0 if there is no booking time. Appends nothing if there is no data to store. */
-void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms);
+ * booking time in the note, or 0. */
+uint64_t order_note_parse(struct span note, struct buf *out);
 
 /* Returns the number of orders that have not been migrated to typed fields. */
 uint64_t store_untyped_orders(const struct store *s);

@@ -1,5 +1,6 @@
 /* Tests the optional fields of orders: their encoding under seeded random input, the conversion of
  * notes, and the migration. */
+#include "base/json.h"
 #include "base/json_read.h"
 #include "base/mem.h"
 #include "kit.h"
@@ -184,27 +185,62 @@ static const char full_note[] =
     "\"admitted\":{\"1:A1\":{\"at\":9,\"door\":\"north\"},\"1:FLOOR=\":{\"at\":8,\"count\":2}},"
     "\"booked_at\":5}";
 
-/* Converts a note to fields and back. The caller frees the result. */
-static struct buf converted_twice(struct span note)
+static void put_rows(struct buf *out, enum order_field tag, struct span value)
 {
-    struct buf fields = BUF_INIT, again = BUF_INIT;
-    uint64_t booked_ms = order_note_parse(note, false, &fields);
+    struct order_row row;
+    buf_put_u8(out, '[');
+    while (order_row_next(tag, &value, &row)) {
+        json_put_comma(out);
+        order_row_put_json(out, tag, &row);
+    }
+    buf_put_u8(out, ']');
+}
+
+/* Converts a note to fields, and returns them with the booking time as a JSON object. The caller
+ * frees the result. */
+static struct buf converted(struct span note)
+{
+    struct buf fields = BUF_INIT, json = BUF_INIT;
+    uint64_t booked_ms = order_note_parse(note, &fields);
     assert_true(order_fields_valid(buf_span(&fields), false));
-    order_note_put(&again, buf_span(&fields), booked_ms);
+    buf_put_u8(&json, '{');
+    json_field_int(&json, "booked_ms", (int64_t)booked_ms);
+    for (unsigned tag = ORDER_CHARGES; tag <= ORDER_NOTE_REST; tag++) {
+        struct span value = order_fields_find(buf_span(&fields), tag);
+        if (value.len > 0) {
+            json_put_key(&json, order_field_def(tag)->name);
+            put_rows(&json, tag, value);
+        }
+    }
+    buf_put_u8(&json, '}');
     buf_free(&fields);
-    return again;
+    return json;
 }
 
 static void test_conversion_loses_nothing_of_a_note(void **state)
 {
     (void)state;
-    const char *const notes[] = { full_note, "{\"charges\":7,\"codes\":{\"A\":1},\"booked_at\":[]}",
-                                  "" };
-    for (size_t i = 0; i < sizeof notes / sizeof notes[0]; i++) {
-        struct buf again = converted_twice(sp(notes[i]));
-        buf_put_u8(&again, 0);
-        assert_string_equal((char *)again.data, notes[i]);
-        buf_free(&again);
+    static const char *const cases[][2] = {
+        { full_note,
+          "{\"booked_ms\":5,\"charges\":["
+          "{\"text\":\"Fee \\\"A\\\"\",\"price\":150,\"rate\":0,\"event\":0,\"flags\":5},"
+          "{\"text\":\"VAT\",\"price\":0,\"rate\":9000,\"event\":1,\"flags\":2}],"
+          "\"codes\":[{\"code\":\"refunds\"},{\"code\":\"SPRING\"}],"
+          "\"refunds\":[{\"at\":7,\"kept\":150,\"price\":0,"
+          "\"seats\":[{\"event\":\"1\",\"seat\":\"A2\"}]}],"
+          "\"check_ins\":[{\"place\":\"1:A1\",\"at\":9,\"door\":\"north\"},"
+          "{\"place\":\"1:FLOOR=\",\"at\":8,\"count\":2}],"
+          "\"note_rest\":[{\"members\":{\"own\":[1,{\"charges\":2}]}}]}" },
+        { "{\"charges\":7,\"codes\":{\"A\":1},\"booked_at\":[]}",
+          "{\"booked_ms\":0,\"note_rest\":[{\"members\":"
+          "{\"charges\":7,\"codes\":{\"A\":1},\"booked_at\":[]}}]}" },
+        { "", "{\"booked_ms\":0}" },
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf json = converted(sp(cases[i][0]));
+        buf_put_u8(&json, 0);
+        assert_string_equal((char *)json.data, cases[i][1]);
+        buf_free(&json);
     }
 }
 
@@ -215,9 +251,9 @@ static void test_any_note_converts_to_valid_fields(void **state)
     struct error e;
     for (int round = 0; round < 20000; round++) {
         struct span note = damaged_copy(&r, sp(full_note), "{}[]\",:0123456789-e.\\ at");
-        struct buf again = converted_twice(note);
-        assert_true(again.len == 0 || json_check(buf_span(&again), &e) == 0);
-        buf_free(&again);
+        struct buf json = converted(note);
+        assert_int_equal(json_check(buf_span(&json), &e), 0);
+        buf_free(&json);
         mem_free((void *)(uintptr_t)note.data);
     }
 }

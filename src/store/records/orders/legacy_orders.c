@@ -1,11 +1,11 @@
 /* Reads the fields of orders from before feature level 3, and migrates those orders.
  *
  * An order in the old format keeps its charges, codes, refunds, check-ins and booking time in its
- * note, a JSON object in the key-value data. This file converts between notes and typed fields, so
+ * note, a JSON object in the key-value data. This file converts notes to typed fields, so
  * that no other code depends on the JSON form. The leader does the conversion and writes the result
  * to the Raft log.
  *
- * Policies can write to a note. Members that are unknown or malformed are therefore kept in the
+ * Policies could write to a note. Members that are unknown or malformed are therefore kept in the
  * field ORDER_NOTE_REST. */
 #include "base/json.h"
 #include "base/json_read.h"
@@ -202,7 +202,7 @@ static void read_member(struct json_scan *scan, struct parsed_note *note)
     note->rest.len = rest_len;
 }
 
-uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
+uint64_t order_note_parse(struct span json, struct buf *out)
 {
     struct parsed_note note = { 0 };
     struct json_scan scan;
@@ -212,7 +212,7 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
         read_member(&scan, &note);
     }
     for (unsigned tag = ORDER_CHARGES; tag < ORDER_NOTE_REST; tag++) {
-        if (patch || note.values[tag].len > 0) {
+        if (note.values[tag].len > 0) {
             buf_put_u8(out, (uint8_t)tag);
             buf_put_span(out, buf_span(&note.values[tag]));
         }
@@ -220,91 +220,17 @@ uint64_t order_note_parse(struct span json, bool patch, struct buf *out)
         buf_free(&note.values[tag]);
     }
     /* The note's unrecognized members go into the field ORDER_NOTE_REST, as one JSON object. */
-    if (patch || note.rest.len > 0) {
+    if (note.rest.len > 0) {
         size_t start = order_field_begin(out, ORDER_NOTE_REST);
-        if (note.rest.len > 0) {
-            buf_put_u8(&note.rest, '}'); /* read_member() has written the opening brace. */
-            order_row_put(out, ORDER_NOTE_REST,
-                          &(struct order_row){ .text = { buf_span(&note.rest) } });
-        }
+        buf_put_u8(&note.rest, '}'); /* read_member() has written the opening brace. */
+        order_row_put(out, ORDER_NOTE_REST,
+                      &(struct order_row){ .text = { buf_span(&note.rest) } });
         order_field_end(out, start);
     }
     out->failed |= note.rest.failed || scan.error.code == ERR_NOMEM;
     buf_free(&note.rest);
     json_scan_free(&scan);
     return note.booked_ms;
-}
-
-/* ---- From fields to a note ---- */
-
-/* Appends a charge, code or check-in in the legacy JSON format of order notes. */
-static void put_element(struct buf *out, enum order_field tag, struct order_row *row)
-{
-    json_put_comma(out);
-    /* All three forms start with the row's first text:
-     * - A charge is an array of that text and the charge's numbers.
-     * - A code is an object member with that text as its key and the value true.
-     * - A check-in is an object member with that text as its key, and the row's other values in a
-     *   nested object. */
-    buf_put_str(out, tag == ORDER_CHARGES ? "[" : "");
-    json_put_string(out, row->text[0]);
-    if (tag == ORDER_CHARGES) {
-        for (unsigned i = CHARGE_PRICE; i <= CHARGE_FLAGS; i++) {
-            json_put_comma(out);
-            json_put_int(out, row->number[i]);
-        }
-        buf_put_u8(out, ']');
-    } else if (tag == ORDER_CODES) {
-        buf_put_str(out, ":true");
-    } else {
-        /* The first column was already written as the JSON key. Clear the column, so that
-         * order_row_put_json() does not repeat it inside the object. */
-        row->text[0] = SPAN_EMPTY;
-        buf_put_u8(out, ':');
-        order_row_put_json(out, tag, row);
-    }
-}
-
-/* Appends a nonempty order field as a JSON member, in the legacy format for storing orders. */
-static void put_member(struct buf *out, enum order_field tag, struct span value)
-{
-    struct order_row row;
-    json_put_key(out, member_names[tag]);
-    if (tag == ORDER_REFUNDS) {
-        order_list_put_json(out, tag, value);
-        return;
-    }
-    buf_put_u8(out, tag == ORDER_CHARGES ? '[' : '{');
-    while (order_row_next(tag, &value, &row)) {
-        put_element(out, tag, &row);
-    }
-    buf_put_u8(out, tag == ORDER_CHARGES ? ']' : '}');
-}
-
-void order_note_put(struct buf *out, struct span fields, uint64_t booked_ms)
-{
-    size_t start = out->len;
-    struct span rest = order_fields_find(fields, ORDER_NOTE_REST);
-    struct order_row row;
-    buf_put_u8(out, '{');
-    /* The note's unrecognized members are stored as a JSON object. Copy them without the braces. */
-    if (order_row_next(ORDER_NOTE_REST, &rest, &row) && row.text[0].len > 2) {
-        buf_put(out, row.text[0].data + 1, row.text[0].len - 2);
-    }
-    for (unsigned tag = ORDER_CHARGES; tag < ORDER_NOTE_REST; tag++) {
-        struct span value = order_fields_find(fields, tag);
-        if (value.len > 0) {
-            put_member(out, tag, value);
-        }
-    }
-    if (booked_ms > 0) {
-        json_field_int(out, "booked_at", (int64_t)booked_ms);
-    }
-    if (out->len == start + 1) {
-        out->len = start;
-    } else {
-        buf_put_u8(out, '}');
-    }
 }
 
 /* ---- Guests' contact details ---- */
@@ -346,7 +272,7 @@ static uint64_t convert_order(const struct store *s, const struct order *o)
     uint64_t booked_ms = 0;
     buf_clear(out);
     if (store_kv(s, order_note_key(order_id(o), key), &note)) {
-        booked_ms = order_note_parse(note, /* patch= */ false, out);
+        booked_ms = order_note_parse(note, out);
     }
     (void)order_put_guest_contact(out, order_customer(o), order_metadata(o));
     return booked_ms;

@@ -186,17 +186,6 @@ void order_row_put_json(struct buf *out, enum order_field tag, const struct orde
     buf_put_u8(out, '}');
 }
 
-void order_list_put_json(struct buf *out, enum order_field tag, struct span value)
-{
-    struct order_row row;
-    buf_put_u8(out, '[');
-    while (order_row_next(tag, &value, &row)) {
-        json_put_comma(out);
-        order_row_put_json(out, tag, &row);
-    }
-    buf_put_u8(out, ']');
-}
-
 /* ---- Fields with one record per ticket ---- */
 
 uint32_t places_tickets(const struct place *places, uint32_t count)
