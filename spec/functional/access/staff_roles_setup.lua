@@ -35,7 +35,8 @@ local function open(page)
         door = { password = "secret", staff_role = "door" },
         cashier = { password = "secret", staff_role = "cashier", roles = { "house" } },
         manager = { password = "secret", staff_role = "manager" },
-        named = { password = "secret", access = "client", roles = { "manager" } } }]] }
+        named = { password = "secret", access = "client", roles = { "manager" } } },
+        scripts = { "]] .. require("luv").cwd() .. '/spec/functional/access/forwarding_script.lua" }' }
     c:start(1)
     c:start(2)
     root = plugin_cluster.log_in(c, "root", "secret")
