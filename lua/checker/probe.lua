@@ -86,7 +86,7 @@ local function probe(tx, question)
         out.request_fields = wrappers.request_fields(definition.wrappers, tx:settings(), definition.commands)
         out.needs = { http = manifest.needs.http, mail = manifest.needs.mail,
             commands = plugin_mistakes.callable_commands(manifest) }
-        roots.tx = plugin_tx.new({ name = manifest.name, manifest = manifest, settings = {} }, runner)
+        roots.tx = plugin_tx.new({ name = manifest.name, manifest = manifest, settings = {} }, definition, runner)
     else
         local candidate = load_policy(tx, files)
         out.charges = price_warnings.unmarked_charges(price_warnings.rulesets_of(candidate))
