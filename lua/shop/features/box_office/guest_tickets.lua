@@ -55,7 +55,6 @@ end
 function M.add(tx, guest, count, category)
     local order, event, own = assert(tx:order(guest.order.id)), guest.places[1].event, guest.places[1].category
     local places, check_ins = order.seats, admissions.read(tx, order)
-    local account = { balance = order.balance, refund_owed = order.refund_owed }
     local function take(added)
         for _, place in ipairs(added) do place.event = event end
         order = free_tickets.move(tx, order, helpers.with_added(order, added))
@@ -69,7 +68,7 @@ function M.add(tx, guest, count, category)
         or M.find(tx, event, order.customer, count, category or own))
     admissions.follow(tx, order, check_ins, places, {}, {})
     rule_runner.enforce_as_new(tx, order, { event })
-    free_tickets.waive_added(tx, order, added, account)
+    free_tickets.waive_added(tx, order, added)
 end
 
 --- Cancels a guest's last `count` unused tickets, or else changes nothing and returns why.

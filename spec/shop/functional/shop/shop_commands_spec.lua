@@ -21,7 +21,7 @@ return policy {
             run = function(_, req) return { who = req.who } end },
         command { name = "faulty", guest = {}, run = function() error "a bug in a write" end },
         command { name = "faulty-read", read = "local", guest = {}, run = function() error "a bug in a read" end },
-        command { name = "questions", read = "local", run = function() return "mine" end },
+        command { name = "tickets", read = "local", guest = false, run = function() return "mine" end },
         -- A copy of a built-in command as a released version printed it.
         command { name = "extend", args = { { "order", "order" } }, options = { ttl = "duration" },
             run = function(_, req) return req.order end },
@@ -63,8 +63,10 @@ describe("a guest at a follower", function()
         assert.equal(400, (ann.post("wish", { text = "x", staff = true })))
         assert.equal(400, (ann.post("wish", { more = "bob" }))) -- Without `text`, "bob" would become the customer.
         assert.equal(405, (ann.get "wish"))
-        assert.equal("pay", select(2, ann.get "questions?event=1")[1].name) -- Not the policy's own `questions`.
-        assert.equal(404, (ann.post("usher:extend", { order = order.order })))
+        for _, name in ipairs { "tickets", "usher:tickets" } do
+            assert.equal(404, (ann.get(name .. "?order=" .. order.order)))
+        end
+        assert.equal(200, (ann.post("usher:extend", { order = order.order })))
         assert.equal(404, (ann.post("usher:cancel", { order = order.order })))
     end)
 
