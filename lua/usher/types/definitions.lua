@@ -6,12 +6,11 @@
 --- `codes`, `productions` and `rulesets`.
 ---@class PolicySpec: Closed
 ---@field name? string The policy's name.
----@field usher? "0.4"|"0.5"|"0.6"|"0.7"|"0.8"|"0.9" The [version of Usher](../program/lua.md#declare-the-version)
---- that the policy is written for.
----@field hold_ttl? string|integer How long a new hold lasts. The default is `"10m"`.
----@field hold_max? string|integer How long a hold may last with extensions. The default is `"30m"`, or `hold_ttl`
+---@field usher? string The oldest version of Usher that may run the policy, such as `"0.9"`.
+---@field hold_ttl? string How long a new hold lasts. The default is `"10m"`.
+---@field hold_max? string How long a hold may last with extensions. The default is `"30m"`, or `hold_ttl`
 --- if that is longer.
----@field wait_ttl? string|integer How long a hold offered by the waiting list lasts. A value above `hold_max` is
+---@field wait_ttl? string How long a hold offered by the waiting list lasts. A value above `hold_max` is
 --- reduced to `hold_max`. By default, an offer lasts from 15 minutes to about a day, depending on the event's start.
 ---@field late_confirm? boolean Whether an expired hold can still be confirmed while its seats are free. If an order has
 --- several events, this setting must be on for each of them.
@@ -25,7 +24,7 @@
 --- order, or a function that returns them.
 ---@field questions? Question[] Up to 32 questions that buyers answer for each order or each ticket.
 ---@field types? string[] The ticket types that the `prices` command lists. The default is those of `rules.price_zones`.
---- With `usher = "0.5"`, other types are rejected. Otherwise the price function must reject them.
+--- Other types are rejected.
 ---@field hooks? Hooks Functions that run when orders change.
 ---@field waiting_room? WaitingRoomSpec|false A [waiting room](../sell/high-demand.md) that buyers must go through.
 --- In a ruleset, `false` turns off the waiting room that the ruleset would inherit from the policy.
@@ -49,8 +48,7 @@
 ---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
 ---@field version? string The version to show to operators. Usher does not interpret it.
 ---@field summary? string What the plugin does, in one line.
----@field usher? string The version of Usher that the plugin is written for, such as `"0.5"`. Earlier ones refuse it.
---- The keys from `depends` to `migrations` need it.
+---@field usher? string The oldest version of Usher that may run the plugin, such as `"0.9"`.
 ---@field depends? string[] The plugins that must be enabled. They run first, unless `before` lists them.
 ---@field before? string[] The plugins whose rules, price and hooks run after its own, if they are installed.
 ---@field after? string[] The plugins that run before it, if they are installed.
@@ -80,7 +78,7 @@
 ---@field price? fun(tx: Tx, ask: Ask, place: Place, price: integer): integer Adjusts the price of one ticket, after the
 --- policy has computed it.
 ---@field page? PluginPage Additions to the shop and the box office.
----@field counter? PluginCounter What it sells at the counter. It needs `usher = "0.6"`.
+---@field counter? PluginCounter What it sells at the counter.
 ---@field shop? table What the plugin offers to buyers, such as a payment method. See [The shop](../sell/shop.md).
 
 --- A kind of record. See [Records](../program/plugins.md#records).
@@ -159,7 +157,7 @@ function RecordSet:each(where, options) end
 ---@field calls? string[] The functions of other plugins that it calls, as `PLUGIN.FUNCTION`. It depends on them.
 ---@field http? boolean Whether it sends HTTP requests.
 ---@field mail? boolean Whether it sends mail.
----@field cluster? boolean Whether it has the section `on`, or lists `transfer-leader` in `commands`. Since 0.7.0.
+---@field cluster? boolean Whether it has the section `on`, or lists `transfer-leader` in `commands`.
 
 --- A function that runs after an order has changed, in the same transaction. `order` is the order after the change,
 --- and `gone` lists the seats and standing places that the change removed from the order. If the function fails, the
@@ -172,7 +170,7 @@ function RecordSet:each(where, options) end
 ---@field confirm? OrderHook Runs when a hold becomes a booking.
 ---@field booked? fun(tx: Tx, order: Order) Runs after `take` or `confirm` if the order is now booked.
 ---@field reseat? fun(tx: Tx, order: Order, gone: Place[], _: nil, gained?: Place[]) Runs when an order moves to other
---- places. From version 0.9.0, `gained` lists the new ones.
+--- places. `gained` lists the new ones.
 ---@field release? OrderHook Runs when a hold is released. Seats released from a hold form a separate order, and the
 --- hook receives that order. `other` is the hold that remains, or nil if all of it was released.
 ---@field cancel? OrderHook Runs when all or part of an order is cancelled. `other` is the remaining order, if any.
@@ -225,7 +223,7 @@ function RecordSet:each(where, options) end
 ---@field price? integer A fixed amount. A negative amount is a discount.
 ---@field percent? number A percentage of the tickets and the preceding charges. A negative percentage is a discount.
 ---@field per? "ticket"|"order"|"event" Whether `price` is charged per ticket, per order or for each event of the order.
---- The default is `"order"`. `"event"` needs `usher = "0.5"`.
+--- The default is `"order"`.
 ---@field included? boolean Whether the amount is already part of the price, such as VAT, and adds nothing to it.
 ---@field same_base? boolean Whether `percent` is computed from the same base amount as the preceding percentage
 --- charge. Use it for a second tax that must not be charged on the first tax.
@@ -263,22 +261,22 @@ function RecordSet:each(where, options) end
 --- argument takes all remaining values. If set on an option, the option may be repeated.
 ---@field secret? boolean Whether `log`, `monitor` and the console's history mask the value. Arguments with
 --- [certain names](../operate/privacy.md#masking) are always masked. A secret `token` is also never stored.
----@field personal? boolean From version 0.8.0, whether the value is about a person. It is masked like a secret.
+---@field personal? boolean Whether the value is about a person. It is masked like a secret.
 ---@field empty_is_all? boolean Whether omitting the list means all. An empty list is then an error.
 ---@field since? string For an option of a built-in command, the version that adds it. A wrapper's option of the same
 --- name takes its place.
----@field selects? boolean From version 0.8.0, whether omitting it widens what the command lists or changes. A script
+---@field selects? boolean Whether omitting it widens what the command lists or changes. A script
 --- then [cannot pass nil](../program/lua.md#omit-an-argument). By default, Usher goes by its type and kind.
 ---@field runs? string For an option, the name of another command that runs instead if the option is given.
----@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON. From version
---- 0.6.0, an `order` argument with it is the order's ID if only the ledger still has that order.
+---@field or_text? boolean Whether a `json` argument also accepts text that does not start like JSON.
+--- An `order` argument with it is the order's ID if only the ledger still has that order.
 ---@field pairs? boolean Whether seats come in pairs, FROM TO FROM TO. One pair's TO may then be another pair's FROM.
 ---@field optional? boolean Whether the argument may be omitted.
 ---@field default? string|number|boolean The value to use if the argument is omitted.
 ---@field choices? string[] The allowed values of a `one_of` argument.
 ---@field meta? string The placeholder in the usage line, such as `SEAT`.
 ---@field help? string The description that help and prompts show.
----@field means? string From version 0.6.0, the [kind of value](../program/commands.md#say-what-an-argument-means), such
+---@field means? string The [kind of value](../program/commands.md#say-what-an-argument-means), such
 --- as `order`, `currency` or `text`. It validates nothing.
 ---@field complete? fun(ctx: Tx|table, prefix: string): string[] Returns the candidates for tab completion. It receives
 --- `tx` in a policy, and the command context in a node script.

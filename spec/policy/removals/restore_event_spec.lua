@@ -178,7 +178,7 @@ describe("restore-event", function()
             assert.same({}, h:grants "restore-event 1".failed)
             local after = h:grants("order " .. order.order)
             assert.same({ 2, order.price, order.paid, 0 }, { #after.seats, after.price, after.paid, after.balance })
-            assert.is_nil(after.refund_owed)
+            assert.equal(0, after.refund_owed)
         end
     end)
 
@@ -193,7 +193,7 @@ describe("restore-event", function()
                 for _, event in ipairs(sequence) do assert.same({}, h:grants("restore-event " .. event).failed) end
                 local order = h:grants("order " .. id)
                 assert.same({ 3, 3300, 3300, 0 }, { #order.seats, order.price, order.paid, order.balance })
-                assert.is_nil(order.refund_owed)
+                assert.equal(0, order.refund_owed)
             end
         end
     end)

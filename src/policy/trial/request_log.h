@@ -22,7 +22,7 @@ struct recorded_request {
     /* `argv` is encoded as in struct entry_tx. It is empty for internal work such as an expiry. */
     struct span user, argv, effects;
     struct span request; /* The caller's request ID. It may be empty. */
-    struct span rule;    /* The rule that rejected it. Leaders before version 0.9.0 record none. */
+    struct span rule;    /* The rule that rejected it. */
     /* True if the store is now in the state in which the request originally ran.
      * store_group_begin() has then been called, so the caller can evaluate the request in a
      * transaction. */
