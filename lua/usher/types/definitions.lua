@@ -6,7 +6,7 @@
 --- `codes`, `productions` and `rulesets`.
 ---@class PolicySpec: Closed
 ---@field name? string The policy's name.
----@field usher? string The oldest version of Usher that may run the policy, such as `"0.9"`.
+---@field usher? string The oldest [version of Usher](../program/lua.md#declare-the-version) that may run it.
 ---@field hold_ttl? string How long a new hold lasts. The default is `"10m"`.
 ---@field hold_max? string How long a hold may last with extensions. The default is `"30m"`, or `hold_ttl`
 --- if that is longer.
@@ -48,7 +48,7 @@
 ---@field name string The plugin's name: up to 32 lowercase letters, digits, `-` and `_`, starting with a letter.
 ---@field version? string The version to show to operators. Usher does not interpret it.
 ---@field summary? string What the plugin does, in one line.
----@field usher? string The oldest version of Usher that may run the plugin, such as `"0.9"`.
+---@field usher? string The oldest [version of Usher](../program/lua.md#declare-the-version) that may run it.
 ---@field depends? string[] The plugins that must be enabled. They run first, unless `before` lists them.
 ---@field before? string[] The plugins whose rules, price and hooks run after its own, if they are installed.
 ---@field after? string[] The plugins that run before it, if they are installed.

@@ -94,7 +94,7 @@ describe("a cluster of three nodes", function()
                 local seen = #assert(usher.call("keys", "own"))
                 if seen ~= i then error(seen .. " of " .. i) end
             end]])
-        local status, out, err = process.run({ cluster.usher, "run", c.dir .. "/own.lua" },
+        local status, out, err = process.run({ cluster.usher, "run", "--yes", c.dir .. "/own.lua" },
             { env = { USHER_ADDR = c.nodes[at].address } })
         assert.equal(0, status, out .. err)
     end)

@@ -109,7 +109,7 @@ describe("a node", function()
     it("imports no part of a cinema that has a bad time, and names the showtime in one line", function()
         start { tzdata.SYSTEM }
         local function import(time, ...)
-            return c:run("run", "lua/scripts/import-cinema.lua", json.encode {
+            return c:run("run", "--yes", "lua/scripts/import-cinema.lua", json.encode {
                 theaters = { { id = 1, seats = { rows = { { row = "A", seats = 4 } } } } },
                 showtimes = { { id = 90, theaterId = 1, time = "2083-07-01 19:00" },
                     { id = 91, theaterId = 1, time = time } } }, ...)

@@ -413,7 +413,7 @@ return {
         errors = {
             BADARG = "The plan cannot be read, or an attribute or the currency is invalid.",
             NOTFOUND = "The chart or the ruleset does not exist.",
-            CONFLICT = "An event with this ID already exists, or `--draft` was given during an upgrade.",
+            CONFLICT = "An event with this ID already exists.",
         },
         run = add_event,
         again = function(tx, req) return tx:event(req.id) end,

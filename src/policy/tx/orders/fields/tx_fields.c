@@ -229,6 +229,11 @@ static int tx_set_order_field(lua_State *L)
     lua_settop(L, 4); /* Stack: 1 = tx, 2 = order, 3 = name, 4 = value. */
     enum order_field tag = check_field_name(L, 3);
     struct span encoded_value = push_encoded(L, 4, tag);
+    if (encoded_value.len > 0 && store_feature_level(vm_store(L)) < order_field_def(tag)->level) {
+        vm_rejectf(L, ERR_CONFLICT,
+                   "an order cannot store these %s while a node runs an older version",
+                   order_field_def(tag)->name);
+    }
     save_and_push_order(L, tag, encoded_value);
     return 1;
 }
