@@ -159,16 +159,16 @@ describe("an order's purchase history", function()
         h:grants "cancel $ann A1"
         local orders = h:grants("split $ann A2").orders
         assert.equal(1000, orders[1].refunds[1].price)
-        assert.is_nil(orders[2].refunds)
+        assert.same({}, orders[2].refunds)
     end)
 
     it("has no refunds for a hold or a free booking", function()
         local h = house()
         h:grants "hold 1 ann A1 A2"
-        assert.is_nil(h:grants("cancel $ann A1").refunds)
-        assert.is_nil(h:grants("cancel $ann").refunds)
+        assert.same({}, h:grants("cancel $ann A1").refunds)
+        assert.same({}, h:grants("cancel $ann").refunds)
         local free = house "return policy {}"
         free:grants "book 1 ann A1 A2"
-        assert.is_nil(free:grants("cancel $ann A1").refunds)
+        assert.same({}, free:grants("cancel $ann A1").refunds)
     end)
 end)
