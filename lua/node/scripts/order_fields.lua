@@ -41,7 +41,7 @@ local ORDER = { aliases = { "id" }, __index = function(order, key)
     if key == "id" then return rawget(order, "order") end
     -- An order without `lines` is an excerpt, such as a result of `search`, which has fields of its own.
     if type(key) ~= "string" or not rawget(order, "lines") then return nil end
-    if key == "items" or key == "refunds" then return json.list {} end
+    if key == "items" or key == "refunds" then return json and json.list {} or {} end -- A spec has no `json`.
     if key == "refund_owed" then return 0 end
     if key == "event" then return order.seats[1] and order.seats[1].event end
     if ELSEWHERE[key] then
