@@ -10,8 +10,8 @@ usher, log = {}, {}
 --- Every command is a function in the table `usher`, with underscores in place of hyphens. You can pass a command's
 --- arguments as ordinary Lua arguments, or in a single table. The table can mix positional and named values:
 ---
----     usher.hold("1", "ann", "A1")
----     usher.add_event { "2", "main-hall", currency = "EUR" }
+---     assert(usher.hold("1", "ann", "A1"))
+---     assert(usher.add_event { "2", "main-hall", currency = "EUR" })
 ---
 --- The table may also contain the common options `request`, `dry_run`, `min_index`, `local` and `linearizable`. If a
 --- command returns its list in pages, the function fetches all pages, unless you pass a `limit`. An unknown command
@@ -506,6 +506,7 @@ function script.arguments(declaration) end
 --- Runs commands in order, and sends consecutive writes together. Each command succeeds or fails separately.
 ---
 ---     local failures = script.batch { { "block", "1", "B1" }, { "unblock", "1", "B1" } }
+---     print(#failures .. " have failed")
 ---@param commands any[][] The commands, each as a list such as `{ "cancel", id }`. A table in it is sent as JSON.
 ---@param on_result? fun(position: integer, response: any, message?: string, code?: string, hint?: string) Is called for
 --- each command, in order.
