@@ -57,24 +57,25 @@ local function blocks_of(text, language)
     return blocks
 end
 
---- A declared version changes no behaviour, so it makes no difference between two examples.
-local function undeclared(code) return (code:gsub('\nusher "[%d.]+"', ""):gsub('%s+usher = "[%d.]+",', "")) end
+--- Returns code without what makes no difference to its behaviour: a declared version, and the layout.
+local function essence(code)
+    return (code:gsub('\nusher "[%d.]+"', ""):gsub('usher = "[%d.]+",', ""):gsub("%s+", " "))
+end
 
-local function examples_of(text) return undeclared(table.concat(blocks_of(text, "%l+"))) end
+local function examples_of(text)
+    return essence(table.concat(blocks_of(text, "lua")) .. table.concat(blocks_of(text, "console")))
+end
 
-local function whole_manual(tree)
-    local texts = {}
-    for i, path in ipairs(releases.lines_of({ tree = tree },
-        "find README.md docs -name '*.md' -not -path 'docs/reference/*' -not -path 'docs/internals/*'")) do
-        texts[i] = files.read(tree .. "/" .. path)
-    end
-    return table.concat(texts, "\n")
+local function readme_and_guides(tree)
+    local pipe <close> = assert(io.popen(("cd %s && find README.md docs -name '*.md' -not -path 'docs/reference/*' "
+        .. "-not -path 'docs/internals/*' -exec cat {} +"):format(tree)))
+    return pipe:read "a"
 end
 
 describe("the examples of " .. release.version, function()
     it("have only exceptions that the changelog names", function()
         local newest = files.read "docs/changelog.md":match("^(.-)\n## " .. release.version:gsub("%.", "%%.") .. "\n")
-        local text = whole_manual(release.tree)
+        local text = readme_and_guides(release.tree)
         for _, exception in ipairs(EXCEPTIONS) do
             assert(text:find(exception.shown, 1, true), "no example has: " .. exception.shown)
             assert(newest:gsub("%s+", " "):find(exception.changelog, 1, true),
@@ -91,8 +92,9 @@ describe("the examples of " .. release.version, function()
         -- The README always runs, so that CI also tries examples with their declarations.
         if release.is_live or page == "../README.md" or not todays_examples[examples_of(text)] then
             it("in " .. page .. " behave as shown", function()
+                local is_of_shop = page:find "^sell/" or page == "../README.md" or page == "reference/sql.md"
                 local count = entry.requests and manual.follow_requests(text, entry.requests)
-                    or manual.follow_text(page, text, setup and upgraded(setup))
+                    or manual.follow_text(page, text, setup and upgraded(setup), not is_of_shop and manual.CORE or nil)
                 assert.is_true(count >= least, count)
             end)
         end
@@ -110,12 +112,12 @@ describe("the examples of " .. release.version, function()
                 { env = { USHER_ADDR = c:addresses() }, seconds = 60 })
             return status == 0, out .. err
         end
-        local todays, found, passed = examples_of(whole_manual "."), 0, 0
-        for _, code in ipairs(blocks_of(upgraded(whole_manual(release.tree)), "lua")) do
+        local todays, found, passed = examples_of(readme_and_guides "."), 0, 0
+        for _, code in ipairs(blocks_of(upgraded(readme_and_guides(release.tree)), "lua")) do
             local kind = code:match "\nreturn (policy) *{" or code:match "\nreturn (plugin) *{"
                 or code:find '\nusher "' and "script"
             found = found + (kind and 1 or 0)
-            if kind and (release.is_live or not todays:find(undeclared(code), 1, true)) then
+            if kind and (release.is_live or not todays:find(essence(code), 1, true)) then
                 local passes, output = check(cluster.usher, kind, code)
                 assert(passes or not check(release.program, kind, code), code .. output)
                 passed = passed + (passes and 1 or 0)
