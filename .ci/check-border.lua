@@ -7,7 +7,6 @@ local tree = dofile "lua/base/source_tree.lua"
 
 --- These files may name the shop.
 local EXEMPT = {
-    ["^lua/engine/releases/"] = "they record what earlier releases have",
     ["^src/program/with_shop%.c$"] = "it assembles the program",
 }
 

@@ -7,7 +7,6 @@ local LOADERS = {
     ["base/host"] = "implements require",
     ["console/subcommands"] = "finds every programs/*.lua",
     ["console/words"] = "loads the table in words/ for the place where a line is typed",
-    ["engine/releases/check"] = "looks at a module that a user's file names",
     ["engine/stored_data"] = "finds every stored.lua, and calls the treatments that those declare",
     ["features/retirement/groups"] = "finds every retirement.lua",
     ["features/tables/node/kinds"] = "finds every importers.lua",
@@ -17,7 +16,7 @@ local LOADERS = {
     ["usher/house/season/parts"] = "finds every season.lua",
 }
 
-local BOUNDARY = { "^engine/capabilities$", "^engine/previous_release$", "^engine/releases/", "/feature_level$" }
+local BOUNDARY = { "^engine/capabilities$", "/feature_level$" }
 local USERS_CODE = { plugins = true, policy = true, scripts = true, hooks = true, templates = true }
 
 local failed = false

@@ -9,6 +9,7 @@ local RULES = {
 
 -- Files that may search a message, each with its reason.
 local ALLOWED = {
+    ["lua/engine/upgrade_check.lua"] = "finds the FILE:LINE that the Lua interpreter wrote",
     ["src/service/upkeep/policy_errors.c"] = "finds the FILE:LINE that the Lua interpreter wrote",
     ["src/policy/vm/diagnostics.c"] = "recognises a Lua error that is raised again, whatever its text",
     ["lua/features/plugins/sharing.lua"] = "finds the line and the variable in an error of the Lua compiler",

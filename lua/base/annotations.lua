@@ -9,7 +9,7 @@ for name in ([[
     Tx:need_possible Tx:order_field Tx:pin_tickets Tx:policy_default Tx:policy_files Tx:policy_put Tx:policy_record
     Tx:parse Tx:put_last Tx:reinstate Tx:replacement Tx:seats_view Tx:set_order_field Tx:allow Tx:is_too_large
     Tx:attribute_values Tx:chart_encoded Tx:cost_of Tx:keys_about Tx:occupants Tx:settlement_of
-    Tx:event_reseat Tx:set_json Tx:feed
+    Tx:event_reseat Tx:set_json Tx:feed Tx:policy_load_error Tx:policy_usage
 ]]):gmatch "%S+" do
     M.INTERNAL[name] = true
 end

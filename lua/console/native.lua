@@ -170,6 +170,9 @@
 --- the fields of `usher check`, the damage in `problems`, and the names of unknown files in `others`, each with a NUL.
 --- The state is that after the entry `last`, or the earliest later one that the files have.
 ---@field inspect_data fun(directory: string, with_state?: boolean, last?: integer): table
+--- Returns the state in a backup or a stopped node's directory, as a store of `usher.house`, which must be loaded.
+--- Returns nothing if the backup is encrypted and there are no `keys`, which are the `handle` of a Profile.
+---@field load_state fun(path: string, keys?: Closable): store: any, facts: StateFacts
 --- `settings` and the result follow `struct bench_load`. `broken` says why the run ended early.
 ---@field generate_load fun(settings: table, on_connected: fun()): table
 ---
@@ -194,6 +197,9 @@ local native = {}
 
 --- A password, which Lua cannot read.
 ---@class Password: userdata
+
+--- `is_rolling` tells whether the state's feature level allows a rolling upgrade.
+---@alias StateFacts { time_ms: integer, supported_level: integer, is_rolling: boolean }
 
 --- Like `struct restore_point`, where -1 is no limit.
 ---@alias RestorePoint { index: integer, time_ms: integer, cluster?: integer }

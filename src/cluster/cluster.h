@@ -56,8 +56,7 @@ struct cluster_member_change {
 /* The node has reported these flags. */
 #define POLICY_KNOWN        1u
 #define POLICY_REFUSED      2u /* The active policy fails to load on the node. */
-/* The active policy fails to load and the node has no earlier one to fall back on, so it cannot
- * sell tickets. */
+/* The node sells nothing, because the policy fails to load or the upgrade check has a finding. */
 #define POLICY_UNRULED      4u
 /* The policy's Lua code recently raised an error while it handled a request or an expiring
  * order. */
@@ -123,25 +122,23 @@ struct cluster_vitals {
      * files that this purge did not delete. */
     uint64_t purged_index, kept_files;
     uint64_t memory_bytes; /* The memory of the machine or the container, or 0 if unknown. */
-    /* See script/fingerprints.h. Unused elements are 0. Versions before 0.4.0 report neither. */
+    /* See script/fingerprints.h. Unused elements are 0. */
     uint64_t fingerprints_known, fingerprints[FINGERPRINTS_MAX];
     uint64_t clock_jump_ms; /* A forward jump of the machine's clock that the node ignores, or 0. */
     uint64_t lacks_file;    /* Nonzero if a file that the node's next start needs is unusable. */
     uint64_t start_fails;   /* Nonzero if the node's last trial of its next start has failed. */
-    /* Versions before 0.7.0 report none of the following. */
-    uint64_t stored;  /* The index of the last entry on the node's disk. */
-    uint64_t crashes; /* How often it has started after a crash in the last hour. */
+    uint64_t stored;        /* The index of the last entry on the node's disk. */
+    uint64_t crashes;       /* How often it has started after a crash in the last hour. */
     /* Bit N is set if the Nth member does not answer the node. members_hash identifies the list. */
     uint64_t broken_links, members_hash;
     uint64_t mismatch_index; /* The entry that does not fit the node's state, or 0. */
     /* The newest applied entry with transactions, and the time in its header, or 0. */
     uint64_t write_index, write_time_ms;
-    /* Versions before 0.9.0 report none of the following. */
     uint64_t change_index, change_time_ms; /* The same for the newest change of a client. */
     uint64_t wrote_alone;   /* Nonzero if the node was the only voter at write_index. */
     uint64_t has_led_alone; /* Nonzero if it has done so on an outdated membership. */
     uint64_t is_stuck;      /* Nonzero if it lacks committed entries, and has long stored none. */
-    uint64_t lacks_plugin;  /* Nonzero if it cannot run a plugin that a majority runs. */
+    uint64_t lacks_plugin;  /* Nonzero if it cannot run stored code that others run. */
 };
 
 struct cluster_options {

@@ -125,6 +125,11 @@ static inline bool policy_response_is_failure(const struct policy_response *r)
     return r->code == ERR_INTERNAL || (r->code == ERR_TOOBIG && r->is_overflow) ||
            (r->code != 0 && r->is_wrong_call);
 }
+/* The upgrade check of the loaded policy and plugins, which changes nothing. The first function
+ * fills a zeroed `out` with all findings and notices. The second returns an error if there is a
+ * finding, or if the check has failed. */
+void policy_list_findings(struct policy *p, struct store *s, struct policy_response *out);
+[[nodiscard]] int policy_check_findings(struct policy *p, struct store *s, struct error *e);
 /* Frees the buffers of a response, but not the struct itself. */
 void policy_response_free(struct policy_response *a);
 

@@ -5,9 +5,6 @@ local records = require "features.plugins.records"
 
 local M = {}
 
----@return boolean
-function M.are_errors(_) return true end
-
 local function names_of(list)
     local set = {}
     for _, entry in ipairs(list or {}) do set[type(entry) == "table" and entry.name or entry] = true end

@@ -45,6 +45,7 @@ object("PluginChange", "The result of checking, installing or changing a plugin.
 
 object("PluginListEntry", "An installed plugin.", {
     NAME, VERSION, SUMMARY, ENABLED, REVISION, AUTHOR, TIME, SHA256, ORIGIN, COMMIT,
+    { "is_due?", "boolean", "In `outdated-plugins`: the cluster still tries to update it by itself." },
 })
 
 object("PluginSettingField", "A plugin's setting, with the details for editing it in a form.", {

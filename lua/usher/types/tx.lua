@@ -736,6 +736,16 @@ function Tx:forget_kept(customer, replacement) end
 ---@return PolicyRecord|nil record The record, or nil if there is no such version.
 function Tx:policy_record(version) end
 
+--- Returns why a policy version cannot be loaded.
+---@param version integer The policy version.
+---@return string|nil problem Such as "is no longer stored", or nil if it loads.
+function Tx:policy_load_error(version) end
+
+--- Reads all orders for the upgrade check, which takes too long for any other request.
+---@return { open_orders: table<integer, integer>, has_joint_orders: boolean } usage The number of held and booked
+--- orders by policy version, and whether an order from before the upgrade has several events.
+function Tx:policy_usage() end
+
 --- Returns the source files of a policy version.
 ---@param version integer The policy version.
 ---@return table<string, string>|nil files The text of each file by name, or nil if the version is not stored.

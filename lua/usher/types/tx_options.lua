@@ -162,6 +162,7 @@
 ---@field sha256 string The SHA-256 hash of the policy's files.
 ---@field name string|nil The policy's name. It is nil if an older version of Usher wrote the record without it.
 ---@field restored integer|nil The version that a rollback restored, or -1 for a deployment. It is nil when `name` is.
+---@field is_older boolean Whether it was deployed before the last upgrade was final.
 
 --- The settings that apply to an event, with defaults filled in. `tx:settings` returns them.
 ---@class Settings

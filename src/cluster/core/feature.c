@@ -10,8 +10,8 @@
  *
  * Invariants:
  * FL1: An entry of level L comes after an entry that raised the level to L or higher.
- * FL2: When the level was raised above FEATURE_LEVEL_MIN, every member of the newest configuration
- *      was connected to the leader and had announced at least that level.
+ * FL2: When the level was raised from FEATURE_LEVEL_MIN or above, every member of the newest
+ *      configuration was connected to the leader and had announced at least the new level.
  * FL3: No peer below FEATURE_LEVEL_MIN is connected. */
 #define LOG_MODULE "cluster"
 

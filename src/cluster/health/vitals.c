@@ -107,14 +107,10 @@ void cluster_own_vitals(struct cluster *c, struct cluster_vitals *v)
     }
 }
 
-/* The first feature level whose nodes keep selling after the report of a node that has led alone.
- */
-#define LED_ALONE_LEVEL 9
-
 /* The membership of a node that has led alone lacks the nodes that must hear of it. */
 static bool gets_reports(const struct cluster *c, const struct cluster_peer *p)
 {
-    return c->has_led_alone ? p->feature_level >= LED_ALONE_LEVEL : p->member;
+    return c->has_led_alone || p->member;
 }
 
 static void send_report(struct cluster *c)
@@ -196,6 +192,17 @@ static bool lacks_plugin_alone(const struct cluster *c)
            sound > voters_count(c) / 2;
 }
 
+/* Returns whether this node sells nothing, while some other voter would. */
+static bool is_unruled_alone(const struct cluster *c)
+{
+    bool has_seller = false;
+    for (const struct cluster_peer *p = c->peers; p != NULL; p = p->next) {
+        has_seller |= peer_is_live_voter(c, p) &&
+                      (p->vitals.policy_state & (POLICY_KNOWN | POLICY_UNRULED)) == POLICY_KNOWN;
+    }
+    return has_seller && (c->health_state->vitals.policy_state & POLICY_UNRULED) != 0;
+}
+
 void vitals_tick(struct cluster *c)
 {
     struct health_state *state = c->health_state;
@@ -208,7 +215,7 @@ void vitals_tick(struct cluster *c)
         return;
     }
     watch_progress(c);
-    c->lacks_plugin = lacks_plugin_alone(c);
+    c->lacks_plugin = lacks_plugin_alone(c) || is_unruled_alone(c);
     if (is_due) {
         state->vitals_sent_ms = now_ms(c);
         send_pings(c); /* This can mark a link as broken, so it comes before the report. */
@@ -285,7 +292,7 @@ int cluster_check_own_faults(const struct cluster *c, struct error *e)
     }
     if (c->lacks_plugin) {
         return error_set(e, ERR_NOTREADY,
-                         "this node cannot run a plugin that the others run; see `doctor`");
+                         "this node cannot run a policy or plugin that others run; see `doctor`");
     }
     return 0;
 }

@@ -1,9 +1,9 @@
 /* Raises the cluster's feature level once every member supports a higher one, unless the operator
  * holds it. core/feature.c explains the levels.
  *
- * The rise to FEATURE_LEVEL_MIN does not wait for absent members, because a member that lacks this
- * level is refused anyway (FL3). A new cluster, or one that starts on old data, therefore needs
- * only a majority before it accepts writes. core/level_hold.h says when a hold prevents it. */
+ * A rise from below FEATURE_LEVEL_MIN does not wait for absent members, because no rolling upgrade
+ * starts there. A new cluster, or one that starts on old data, therefore needs only a majority
+ * before it accepts writes. core/level_hold.h says when a hold prevents it. */
 #define LOG_MODULE "cluster"
 
 #include "cluster/log/cluster_log.h"
@@ -14,13 +14,15 @@
 #include "cluster/core/level_hold.h"
 #include "cluster/core/peers.h"
 #include "cluster/log/log_state.h"
+#include "store/older_code.h"
 
 #define LOG_EVERY_MS 60000
 
-/* Returns the highest feature level that all members support, or 0 if a member is not connected. If
- * the result is lower than this node's own level, *limiting_address is set to the address of the
- * member with the lowest level. */
-static uint32_t common_level(const struct cluster *c, const char **limiting_address)
+/* Returns the highest feature level that all members support, where one that is not connected
+ * counts as `if_absent`. If the result is lower than this node's own level, *limiting_address is
+ * set to the address of the member with the lowest level. */
+static uint32_t common_level(const struct cluster *c, uint32_t if_absent,
+                             const char **limiting_address)
 {
     uint32_t level = feature_supported_level(c);
     for (unsigned i = 0; i < c->raft.configuration.n; i++) {
@@ -29,7 +31,7 @@ static uint32_t common_level(const struct cluster *c, const char **limiting_addr
             continue;
         }
         const struct cluster_peer *p = peer_find(c, s->address);
-        uint32_t announced = p != NULL && p->up ? p->feature_level : 0;
+        uint32_t announced = p != NULL && p->up ? p->feature_level : if_absent;
         if (announced < level) {
             level = announced;
             *limiting_address = s->address;
@@ -45,14 +47,22 @@ static int save_level(struct cluster *c, uint32_t from, uint32_t to)
     /* The level is stored as 4 bytes in little-endian order. */
     const char level[4] = { (char)to, (char)(to >> 8), (char)(to >> 16), (char)(to >> 24) };
     char key[TICKET_KEY_BYTES];
-    const struct kv records[] = { { span_of(FEATURE_RECORD), span_make(level, sizeof level) },
-                                  { span_of(TICKET_KEY_RECORD), span_make(key, sizeof key) } };
-    bool needs_key = from < LEVEL_ORDERS_AND_PLUGINS && to >= LEVEL_ORDERS_AND_PLUGINS;
-    if (needs_key) {
+    struct kv records[3] = { { span_of(FEATURE_RECORD), span_make(level, sizeof level) } };
+    size_t count = 1;
+    if (from < LEVEL_ORDERS_AND_PLUGINS && to >= LEVEL_ORDERS_AND_PLUGINS) {
         c->env->ops->random(c->env, key, sizeof key);
+        records[count++] = (struct kv){ span_of(TICKET_KEY_RECORD), span_make(key, sizeof key) };
+    }
+    uint8_t bytes[sizeof(struct older_code)];
+    struct buf older = { .data = bytes, .cap = sizeof bytes };
+    struct policy_record newest = { 0 };
+    const bool is_in_use = store_policy(c->store, 0, &newest) || store_event_total(c->store) > 0;
+    if (from < LEVEL_ONE_LANGUAGE && to >= LEVEL_ONE_LANGUAGE && is_in_use) {
+        buf_put_u64(&older, newest.version);
+        buf_put_u64(&older, store_time_ms(c->store));
+        records[count++] = (struct kv){ span_of(OLDER_CODE_RECORD), buf_span(&older) };
     }
     struct error e = { 0 };
-    size_t count = needs_key ? 2 : 1; /* records[1] holds the secret key for ticket codes. */
     return records_save(c, records, count, NULL, &e);
 }
 
@@ -67,8 +77,9 @@ void feature_raise_run(struct cluster *c, bool (*is_node_joining)(const struct c
     if (level_hold_check(c, NULL) != 0) {
         return;
     }
+    const uint32_t if_absent = level < FEATURE_LEVEL_MIN ? UINT32_MAX : 0;
     const bool must_wait = level_hold_is_set(c->store) || is_node_joining(c);
-    uint32_t common = must_wait ? 0 : common_level(c, &limiting_address);
+    uint32_t common = must_wait ? 0 : common_level(c, if_absent, &limiting_address);
     if (level < FEATURE_LEVEL_MIN && common < FEATURE_LEVEL_MIN) {
         common = FEATURE_LEVEL_MIN;
     }

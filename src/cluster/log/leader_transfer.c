@@ -127,7 +127,7 @@ const char *transfer_objection(const struct cluster *c, const struct cluster_pee
         return "has a full or hanging disk and would transfer leadership back";
     }
     return rank >= UNFIT_DRAINING ? "is draining and would transfer leadership back"
-                                  : "cannot run a plugin and would transfer leadership back";
+                                  : "cannot run stored code and would transfer leadership back";
 }
 
 void transfer_for_bad_clock(struct cluster *c, int64_t median_ms)

@@ -1,13 +1,16 @@
-/* Loads a backup in the client, so that Lua can read it (lua/features/export/native_types.lua). */
+/* Loads a backup or a data directory in the client, so that Lua can read its state. */
 #include <sched.h>
 #include <sys/stat.h>
 
+#include "cluster/core/feature.h"
+#include "cluster/recovery/inspect.h"
 #include "cluster/recovery/restore.h"
 #include "console/native/native.h"
 #include "console/programs/offline.h"
 #include "policy/engine/state_scan.h"
 #include "policy/trial/house.h"
 #include "policy/trial/state_copy.h"
+#include "raftio/journal/opening/journal_inspect.h"
 #include "script/config.h"
 
 #define BACKUP_CLASS "usher.backup"
@@ -71,25 +74,75 @@ static void give_way_if_large(const char *file)
     }
 }
 
+/* Arguments 1 and 2 are the path and the profile with the keys, if any. */
+static int read_file(lua_State *L, struct env *env, struct store **store, struct error *e)
+{
+    const struct config *config = luaL_testudata(L, 2, "usher.config");
+    const char *const *keys = config != NULL ? (const char *const *)config->backup_keys : NULL;
+    struct restore_result result;
+    return restore_load(env, lua_tostring(L, 1), keys, &result, store, e);
+}
+
+static int read_directory(lua_State *L, struct env *env, struct store **store, struct error *e)
+{
+    struct journal_inspection in;
+    struct cluster_inspection state = { 0 };
+    int code = journal_inspect(env, lua_tostring(L, 1), &in, e);
+    if (code == 0) {
+        code = cluster_inspect(&in, &state, e);
+    }
+    if (code == 0 && (state.store == NULL || in.damage_count > 0)) {
+        code = error_set(e, ERR_BADARG, "%s has no intact state", lua_tostring(L, 1));
+        error_hint(e, "`usher check` describes the directory");
+    }
+    *store = state.store;
+    state.store = NULL;
+    cluster_inspection_free(&state);
+    journal_inspection_free(&in);
+    return code;
+}
+
+static void load_store(lua_State *L, bool is_directory, struct store **store)
+{
+    struct error e = { 0 };
+    struct offline offline;
+    give_way_if_large(lua_tostring(L, 1));
+    native_check(L, offline_open(&offline, &e), &e);
+    int code = (is_directory ? read_directory : read_file)(L, offline.env, store, &e);
+    offline_close(&offline);
+    native_check(L, code, &e);
+}
+
 static int load_backup(lua_State *L)
 {
     static const luaL_Reg methods[] = { { "scan", scan_backup },
                                         { "load_policy", load_policy },
                                         { "read", read_backup },
                                         { NULL, NULL } };
-    const char *file = luaL_checkstring(L, 1);
-    const struct config *config = luaL_testudata(L, 2, "usher.config");
-    const char *const *keys = config != NULL ? (const char *const *)config->backup_keys : NULL;
+    (void)luaL_checkstring(L, 1);
+    lua_settop(L, 2);
     struct state_copy *c = native_new_object(L, sizeof *c, BACKUP_CLASS, methods, release_backup);
-    struct error e = { 0 };
-    struct offline offline;
-    struct restore_result result;
-    give_way_if_large(file);
-    native_check(L, offline_open(&offline, &e), &e);
-    int code = restore_load(offline.env, file, keys, &result, &c->store, &e);
-    offline_close(&offline);
-    native_check(L, code, &e);
+    load_store(L, false, &c->store);
     return c->store != NULL ? 1 : 0;
 }
 
-const luaL_Reg native_backup_functions[] = { { "load_backup", load_backup }, { NULL, NULL } };
+static int load_state(lua_State *L)
+{
+    struct stat info;
+    const bool is_directory = stat(luaL_checkstring(L, 1), &info) == 0 && S_ISDIR(info.st_mode);
+    lua_settop(L, 2);
+    struct store **store = house_push_store(L);
+    load_store(L, is_directory, store);
+    if (*store == NULL) {
+        return 0;
+    }
+    lua_newtable(L);
+    fields_set_integer(L, "time_ms", (lua_Integer)store_time_ms(*store));
+    fields_set_integer(L, "supported_level", FEATURE_LEVEL);
+    fields_set_bool(L, "is_rolling", store_feature_level(*store) >= FEATURE_LEVEL_MIN);
+    return 2;
+}
+
+const luaL_Reg native_backup_functions[] = { { "load_backup", load_backup },
+                                             { "load_state", load_state },
+                                             { NULL, NULL } };

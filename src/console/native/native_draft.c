@@ -1,6 +1,7 @@
 /* A draft: a policy VM and an empty store in this process. The client uses one to find out what a
  * node would make of a policy, a plugin or a seating plan. */
 #include "base/json.h"
+#include "cluster/core/feature.h"
 #include "console/native/native.h"
 #include "console/programs/offline.h"
 #include "policy/policy.h"
@@ -127,7 +128,7 @@ static int add_node_commands(lua_State *L)
 
 static int allow_plugins(lua_State *L)
 {
-    const char level[4] = { LEVEL_ORDERS_AND_PLUGINS, 0, 0, 0 }; /* Little-endian. */
+    const char level[4] = { FEATURE_LEVEL, 0, 0, 0 }; /* Little-endian. */
     const struct effect raise = { .kind = EFFECT_RECORD_SET,
                                   .id = span_of(FEATURE_RECORD),
                                   .text = span_make(level, sizeof level) };

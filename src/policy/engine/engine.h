@@ -83,6 +83,7 @@ struct policy_engine {
     const struct policy_user *repeating_user;
     /* True if the command's definition has the function `again`, which rebuilds the response to a
      * repeated request. */
+    bool is_examining; /* The upgrade check is running. */
     bool has_again_function;
     /* Caches for the C fast path of the commands `book` and `hold`. The caches are reset whenever
      * the command definitions change. */

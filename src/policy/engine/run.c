@@ -49,12 +49,12 @@ static int replace_coroutine(struct policy_engine *engine, struct error *e)
 
 /* Returns the CPU time limit of the current call. Client requests get a short limit so that they
  * cannot stall the node. Operators get more, because they upload entire seating charts. The
- * operators' limit also applies while p->store is NULL, as when a policy is loading. */
+ * operators' limit also applies while a policy is loaded and examined. */
 static uint64_t cpu_ms_max(struct policy *p)
 {
     bool is_operator_command = p->call != NULL && p->call->def->access > ACCESS_CLIENT;
-    return p->store != NULL && !is_operator_command ? POLICY_CPU_MS_MAX
-                                                    : engine_of(p)->operator_ms_max;
+    bool is_loading = p->store == NULL || engine_of(p)->is_examining;
+    return is_loading || is_operator_command ? engine_of(p)->operator_ms_max : POLICY_CPU_MS_MAX;
 }
 
 /* Reports that a call exceeded its CPU or instruction budget, with the location and the most

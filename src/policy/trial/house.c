@@ -317,6 +317,21 @@ static int store_run(lua_State *L)
     return house_push_response(L, &c->response);
 }
 
+static int store_findings(lua_State *L)
+{
+    struct state_copy *c = house_check_copy(L, 1, 2);
+    struct error e = { 0 };
+    (void)state_copy_load_policy(c, &e); /* A failure is one of the findings. */
+    policy_response_free(&c->response);
+    c->response = (struct policy_response){ 0 };
+    policy_list_findings(c->policy, c->store, &c->response);
+    if (c->response.code != 0) {
+        return luaL_error(L, "the check has failed: %s", c->response.error.message);
+    }
+    house_push_span(L, buf_span(&c->response.json));
+    return 1;
+}
+
 static int store_commands(lua_State *L)
 {
     struct box *b = check_store(L);
@@ -568,6 +583,7 @@ static const luaL_Reg store_methods[] = { { "run", store_run },
                                           { "area", store_area_use },
                                           { "plan", store_plan },
                                           { "raise_level", store_raise_level },
+                                          { "findings", store_findings },
                                           { "scan", store_scan },
                                           { "__gc", box_gc },
                                           { NULL, NULL } };

@@ -28,6 +28,7 @@
  *   Its second result is whether that command changed anything.
  * - effects() returns the encoded effects of the last write.
  * - commands(vm) returns the definitions of all transaction commands, each as JSON.
+ * - findings(vm) loads the stored policy and plugins, and returns the upgrade check's rows as JSON.
  * - mark() returns a savepoint, and undo(savepoint) undoes everything that has happened since.
  * - changed_events() returns the set of the IDs of the events that have changed since the first
  *   savepoint, or were added or removed.

@@ -159,14 +159,6 @@ static void respond_unparsed(struct service *s, struct batch *b, struct pending 
     call_free(&call);
 }
 
-static enum tx_sender sender_of(const struct store *store, const struct policy_user *user)
-{
-    if (store_feature_level(store) < SENDER_FEATURE_LEVEL) {
-        return SENDER_UNKNOWN;
-    }
-    return user->is_node ? SENDER_NODE : SENDER_CLIENT;
-}
-
 /* Ends the store's open transaction and adds its changes, if any, to the log entry that is being
  * built. If the changes do not fit, the transaction is undone instead:
  *
@@ -204,7 +196,7 @@ static bool add_transaction(struct service *s, struct batch *b, struct pending *
         .request = id,
         .code = b->response->code,
         .effects = effects,
-        .sender = sender_of(store, &p->user),
+        .sender = p->user.is_node ? SENDER_NODE : SENDER_CLIENT,
     };
     entry_add(b->entry, &tx);
     buf_free(&scratch);
@@ -308,13 +300,9 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
     }
     struct run_guard run;
     if (!is_retry && run_admit(&run, s->policy, store, &p->call, &p->user, b->response)) {
-        /* If the cluster's policy failed to load, allow only the `policy` commands, so that the
-         * operator can deploy a working policy. */
-        if (active_policy_missing(s) && strcmp(p->call.def->group, "policy") != 0) {
-            (void)error_set(&e, ERR_INTERNAL,
-                            "policy %u failed to load on the leader; see the leader's log",
-                            (unsigned)active_policy_failed_version(s));
-            error_hint(&e, "deploy a working policy, or run `policy rollback`");
+        if (active_policy_is_blocked(s) && p->call.def->read == READ_NONE &&
+            strcmp(p->call.def->group, "policy") != 0) {
+            active_policy_explain_block(s, &e);
             response_group_reject(b->immediate, p, &e);
             return true;
         }

@@ -114,7 +114,7 @@ static void reject_read(struct window *w, struct pending *p, const struct error 
 static bool has_current_policy(const struct service *s)
 {
     const struct error *why;
-    return active_policy_failed_version(s) == 0 && !active_policy_is_pending(s) &&
+    return !active_policy_is_blocked(s) && !active_policy_is_pending(s) &&
            policy_broken_plugin(s->policy, &why) == NULL;
 }
 

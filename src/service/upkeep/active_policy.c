@@ -1,7 +1,8 @@
 /* Manages the policy that this node runs. It supplies the first policy of a new cluster, and loads
  * the policy again whenever a new policy or a change to the plugins is committed.
  *
- * If a policy fails to load, the error is logged and the node keeps its current policy. */
+ * After each load it runs the upgrade check. If the policy fails to load or the check has a
+ * finding, the node sells nothing until the code is corrected. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -22,10 +23,12 @@ struct active_policy {
 
     bool stale;                /* The committed policy may be newer than the loaded one. */
     uint32_t failed_version;   /* A policy version that failed to load on this node, or 0. */
+    bool is_examined;          /* The upgrade check has seen the loaded code. */
+    struct error finding;      /* Why this node must not sell, or the code 0. */
     uint32_t reported_version; /* The policy version last reported to the listeners. */
 
-    /* The last runtime error of the active policy. While `failed_version` is set, `errors.location`
-     * holds the location of the load error instead. */
+    /* The last runtime error of the active policy. While there is a `finding`, `errors.location`
+     * holds its location instead. */
     struct policy_errors errors;
     /* Errors of plugins. Here, `location` holds the name of the plugin. */
     struct policy_errors plugin_errors;
@@ -79,16 +82,16 @@ void service_vitals(const struct service *s, struct cluster_vitals *v)
 {
     const struct active_policy *a = s->active;
     bool recent_error = policy_errors_are_recent(&a->errors, service_now(s));
-    /* POLICY_REFUSED means that a policy failed to load. POLICY_UNRULED means that there is also no
-     * earlier policy to run. POLICY_FAILED means that the policy recently raised an error. */
+    /* POLICY_REFUSED means that a policy failed to load. POLICY_UNRULED means that the node sells
+     * nothing. POLICY_FAILED means that the policy recently raised an error. */
     v->policy_state = POLICY_KNOWN | (a->failed_version != 0 ? POLICY_REFUSED : 0) |
-                      (active_policy_missing(s) ? POLICY_UNRULED : 0) |
+                      (active_policy_is_blocked(s) ? POLICY_UNRULED : 0) |
                       (recent_error ? POLICY_FAILED : 0) | sale_outcomes_flags(s);
     /* The status report has space for only one error location, so a policy error takes priority
      * over a plugin error. troubled_plugin() returns the name of a failing plugin, or NULL, and
      * stores the kind of failure in `plugin_flag`. */
     uint64_t plugin_flag = 0;
-    const char *location = a->failed_version != 0 || recent_error
+    const char *location = active_policy_is_blocked(s) || recent_error
                                ? a->errors.location
                                : troubled_plugin(s, &plugin_flag);
     v->policy_state |= plugin_flag;
@@ -107,9 +110,7 @@ void active_policy_report_error(struct service *s, const struct error *e, bool i
         plugin_errors_log(&a->plugin_errors, service_now(s), plugin, e, details);
         return;
     }
-    if (a->failed_version == 0) {
-        /* Store this error's FILE:LINE. This is skipped while failed_version is set, because
-         * a->errors then holds the location of the load failure, which must be kept. */
+    if (!active_policy_is_blocked(s)) {
         policy_errors_set_location(&a->errors, e);
     }
     policy_errors_log(&a->errors, service_now(s), policy_version(s->policy), e, details);
@@ -190,11 +191,23 @@ static void log_if_profile_differs(struct active_policy *a, const struct policy_
 
 /* ---- The committed policy ---------------------------------------------------------------- */
 
-uint32_t active_policy_failed_version(const struct service *s) { return s->active->failed_version; }
+bool active_policy_is_blocked(const struct service *s) { return s->active->finding.code != 0; }
 
-bool active_policy_missing(const struct service *s)
+void active_policy_explain_block(const struct service *s, struct error *e)
 {
-    return s->active->failed_version != 0 && policy_version(s->policy) == 0;
+    (void)error_set(e, ERR_NOTREADY, "nothing is sold until this is corrected: %s",
+                    s->active->finding.message);
+    error_hint(e, "`usher upgrade check` names all lines; deploy the corrected code");
+}
+
+static void block(struct service *s, const struct error *finding)
+{
+    struct active_policy *a = s->active;
+    struct error e;
+    a->finding = *finding;
+    policy_errors_set_location(&a->errors, finding);
+    active_policy_explain_block(s, &e);
+    log_error("%s; %s", e.message, e.hint);
 }
 
 /* Returns true if the plugins in the store are not the ones that the policy VM has loaded. */
@@ -233,6 +246,7 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
     log_if_profile_differs(a, rec);
     if (policy_load(s->policy, version, rec->bundle, &e) == 0) {
         a->failed_version = 0;
+        a->is_examined = false;
         if (!reload) {
             a->errors.failed_ms = 0; /* The recorded errors belong to the previous policy. */
         }
@@ -240,11 +254,8 @@ static void load_policy(struct service *s, const struct policy_record *rec, bool
         return;
     }
     a->failed_version = version;
-    policy_errors_set_location(&a->errors, &e);
-    log_error("policy %u failed to load, so %s: %s", (unsigned)version,
-              active_policy_missing(s) ? "nothing can be sold until another policy is deployed"
-                                       : "the previous policy stays active",
-              e.message);
+    error_prefix(&e, "policy %u", (unsigned)version);
+    block(s, &e);
 }
 
 /* Loads the plugins of `store` if they have changed or `reload` is true. Any failure is logged. */
@@ -254,6 +265,7 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
     if (!policy_load_plugins(s->policy, store, reload)) {
         return;
     }
+    s->active->is_examined = false;
     if (!reload) {
         s->active->plugin_errors.failed_ms = 0; /* The errors belong to the previous plugins. */
     }
@@ -266,13 +278,30 @@ static void load_plugins(struct service *s, const struct store *store, bool relo
     }
 }
 
+/* The check depends on the orders too, so it waits until a starting node has applied its log. */
+static bool is_examination_due(const struct service *s)
+{
+    return !s->active->is_examined && s->active->failed_version == 0 &&
+           cluster_local_ready(s->cluster, NULL) == 0;
+}
+
+static void examine(struct service *s, struct store *store)
+{
+    struct error e;
+    s->active->is_examined = true;
+    error_clear(&s->active->finding);
+    if (policy_check_findings(s->policy, store, &e) != 0) {
+        block(s, &e);
+    }
+}
+
 bool active_policy_update(struct service *s)
 {
     struct active_policy *a = s->active;
     struct store *store = cluster_store(s->cluster);
     struct policy_record rec;
     bool reload = policy_exhausted(s->policy);
-    if (!a->stale && !reload) {
+    if (!a->stale && !reload && !is_examination_due(s)) {
         return false;
     }
     a->stale = false;
@@ -290,6 +319,9 @@ bool active_policy_update(struct service *s)
         load_policy(s, &rec, reload);
     }
     load_plugins(s, store, reload);
+    if (is_examination_due(s)) {
+        examine(s, store);
+    }
     store_replay(store);
     bool changed = policy_version(s->policy) != a->reported_version;
     a->reported_version = policy_version(s->policy);

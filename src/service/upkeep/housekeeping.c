@@ -329,7 +329,7 @@ static bool on_policy_transaction(void *arg, const char *command, struct span ef
 static bool expire_holds(struct service *s, struct store *store, uint64_t index, uint64_t time_ms)
 {
     struct housekeeping *h = s->housekeeping;
-    if (active_policy_missing(s)) {
+    if (active_policy_is_blocked(s)) {
         /* The policy is not loaded, so try again later. Continuing now would offer seats to waiting
          * customers without checking the venue's rules. */
         h->failed = true;
@@ -377,7 +377,7 @@ static bool run_tick(struct service *s, struct store *store, uint64_t index, uin
         return false;
     }
     h->tick = time_ms / POLICY_TICK_MS;
-    if (active_policy_missing(s)) {
+    if (active_policy_is_blocked(s)) {
         /* The policy is not loaded, so skip this minute's work. Otherwise policy_tick() would offer
          * seats to waiting customers without checking the venue's rules. */
         h->ticking = false;
@@ -398,7 +398,7 @@ static bool run_due_work(struct service *s, struct store *store, uint64_t index,
     if (features_due_ms(s, store) > time_ms) {
         return false;
     }
-    if (active_policy_missing(s) ||
+    if (active_policy_is_blocked(s) ||
         !policy_run_due_work(s->policy, store, time_ms, index, on_policy_transaction, s)) {
         h->failed = true;
     }

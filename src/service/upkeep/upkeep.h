@@ -34,12 +34,12 @@ bool active_policy_update(struct service *s);
  * already failed to load does not count. */
 bool active_policy_is_pending(const struct service *s);
 
-/* Returns the committed policy version that failed to load on this node, or 0. */
-uint32_t active_policy_failed_version(const struct service *s);
-/* Returns whether the cluster has a policy but this node has none loaded, for example because the
- * policy no longer loads after an upgrade. The built-in commands would then run without the venue's
- * rules, so the leader accepts only `policy` commands. */
-bool active_policy_missing(const struct service *s);
+/* Returns whether the policy has failed to load on this node, or the upgrade check has a finding.
+ * A sale would then skip or change the venue's rules, so the leader accepts only reads and the
+ * commands of the group `policy`. */
+bool active_policy_is_blocked(const struct service *s);
+/* Sets the error with which such a leader refuses the others. */
+void active_policy_explain_block(const struct service *s, struct error *e);
 /* Records a runtime error of the policy, or of the plugin that raised it, and logs its location, at
  * a limited rate. */
 void active_policy_report_error(struct service *s, const struct error *e, bool is_in_response);

@@ -215,10 +215,9 @@ struct entry_head {
     uint32_t transactions;
 };
 
-/* Who has sent a transaction's request. The log stores these numbers, and only from
- * SENDER_FEATURE_LEVEL on any other than the first. */
+/* Who has sent a transaction's request. The log stores these numbers. Below feature level 9, every
+ * transaction has SENDER_UNKNOWN. */
 enum tx_sender { SENDER_UNKNOWN, SENDER_CLIENT, SENDER_NODE };
-#define SENDER_FEATURE_LEVEL 9
 
 struct entry_tx {
     /* `args` is encoded as a varint count, followed by that many length-prefixed strings. */

@@ -222,16 +222,13 @@ end
 --- Returns an error row if the policy or a plugin failed to load or failed at run time on one of the members in
 --- `reporting`. Otherwise returns nil.
 local function policy_error(reporting)
-    local refused, location, version = members_reporting(reporting, "policy_refused")
-    if #refused > 0 then
-        local where = location ~= "" and (" (%s)"):format(location) or ""
-        -- "policy_unruled" means that the member has no working policy at all, not even an older version.
-        local has_no_policy = #members_reporting(refused, "policy_unruled") > 0
-        local effect = has_no_policy and "it sells nothing while it is the leader"
-            or "the previous policy stays active there"
-        return row("policy", "error", ("%s: policy %d does not load%s: %s"):format(names_of(refused), version,
-            where, effect),
-            ("inspect it with `policy show %d`, then deploy a fix or run `policy rollback`"):format(version))
+    local blocked, location, version = members_reporting(reporting, "policy_unruled")
+    if #blocked > 0 then
+        local cause = #members_reporting(blocked, "policy_refused") > 0 and ("policy %d does not load"):format(version)
+            or "stored code needs a change"
+        return row("policy", "error", ("%s: %s%s: it sells nothing while it is the leader"):format(names_of(blocked),
+            cause, location ~= "" and (" (%s)"):format(location) or ""),
+            "run `usher upgrade check`, which names the lines, and deploy the corrected code")
     end
     local failed
     failed, location, version = members_reporting(reporting, "policy_failed")

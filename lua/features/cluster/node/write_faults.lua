@@ -31,7 +31,7 @@ end
 ---@return string?
 function M.of_service(member)
     local vitals = member.reachable and member.vitals or {}
-    if vitals.lacks_plugin then return "it cannot run a plugin that the others run" end
+    if vitals.lacks_plugin then return "it cannot run a policy or plugin that others run" end
     return vitals.waits and "its payments wait until the off-site store shows that it is live"
         or vitals.is_unsure and "its mails and refunds wait until the off-site store shows that no clone of it runs"
         or vitals.is_contested and "a clone of it may sell the same seats"

@@ -3,12 +3,12 @@
 --- removed.
 local audit = require "features.access.audit"
 local budget = require "engine.budget"
-local capabilities = require "engine.capabilities"
 local dependencies = require "features.plugins.dependencies"
 local diff = require "base.diff"
 local disabled = require "features.plugins.disabled"
 local manifests = require "features.plugins.manifest"
 local failed_hooks = require "features.plugins.failed_hooks"
+local findings = require "features.plugins.findings"
 local migration = require "features.plugins.migration"
 local mistakes = require "features.plugins.mistakes"
 local origin = require "features.sharing.origin"
@@ -16,7 +16,6 @@ local permissions = require "features.plugins.permissions"
 local plugin = require "features.plugins.loader"
 local plugin_keys = require "features.plugins.stored"
 local preview = require "features.plugins.preview"
-local previous_release = require "engine.previous_release"
 local quota = require "features.plugins.quota"
 local replaced_values = require "features.plugins.replaced"
 local runner = require "features.plugins.runner"
@@ -155,13 +154,13 @@ local function check_command_names(tx, manifest)
     end
 end
 
---- Returns warnings about the likely mistakes in a plugin, or nil. A plugin for Usher 0.4 is rejected instead.
-local function warnings_about(tx, req, manifest, files, sha256, old)
+--- Returns warnings about the likely mistakes in a plugin, or nil. Rejects the request for a certain one.
+local function warnings_about(tx, req, manifest, files, old)
     local others, policy = {}, req.joint and req.joint.policy or tx:settings()
     for i, record in ipairs(installed(tx)) do others[i] = manifest_of(record) end
     local found = dependencies.shared_names(manifest, others)
     local function reject_first(code, hint)
-        if found[1] and mistakes.are_errors(manifest) then reject(code, found[1], hint) end
+        if found[1] then reject(code, found[1], hint) end
     end
     reject_first("CONFLICT", "rename it, or remove that plugin")
     mistakes.add_shared_names(found, manifest, policy)
@@ -171,7 +170,7 @@ local function warnings_about(tx, req, manifest, files, sha256, old)
             .. "get its data"):format(old.name))
         reject_first("CONFLICT", ("rename the plugin, or add --expect %d to replace it"):format(old.revision))
     end
-    if not (manifest.shipped or previous_release.is_released_copy(manifest.name, sha256)) then
+    if not manifest.shipped then
         mistakes.add_undeclared(found, manifest, files)
         reject_first("BADARG", "correct the name, or declare it")
         local commands = runner.native.command_names()
@@ -225,7 +224,7 @@ local function activate(tx, req, old, revision, values)
     when_complete(req, function() check_command_names(tx, manifest) end)
     local record = { name = manifest.name, enabled = not old or old.enabled, revision = revision.revision,
         sha256 = revision.sha256, author = revision.author, time = revision.time, manifest = manifest,
-        origin = revision.origin, commit = revision.commit }
+        origin = revision.origin, commit = revision.commit, level = tx.feature_level }
     record.values, record.settings = apply_settings(req, manifest, values)
     -- Save the old settings with the previous revision, so that a rollback can restore them.
     local replaced = old and tx:get(revision_key(old.name, old.revision))
@@ -313,7 +312,7 @@ local function add_revision(tx, req, old, manifest, base64, sha256)
     local newest_number = earlier[1] and earlier[#earlier].revision or 0
     local author = tx.user.name ~= "" and tx.user.name or req.author or ""
     local revision = { revision = newest_number + 1, previous = old and old.revision, sha256 = sha256, author = author,
-        time = tx.now, manifest = manifest, origin = req.origin, commit = req.commit }
+        time = tx.now, manifest = manifest, origin = req.origin, commit = req.commit, level = tx.feature_level }
     local record = activate(tx, req, old, revision, old and old.values or {})
     tx:set(revision_key(name, revision.revision), revision)
     put_files(tx, name, revision.revision, base64)
@@ -332,11 +331,9 @@ end
 --- --yes. With --check, the command only validates the bundle. If the same bundle is already installed, the command
 --- only changes the plugin's settings.
 local function install(tx, req)
-    origin.check(tx, req)
+    origin.check(req)
     local files = files_of(tx, req.source)
     local manifest = tx:plugin_inspect(files)
-    local too_new = manifest.too_new
-    manifest.too_new = nil
     local old = tx:get(RECORD .. manifest.name)
     check_expected(req, manifest.name, old)
     local base64, sha256 = tx:plugin_bundle(files)
@@ -346,7 +343,7 @@ local function install(tx, req)
     local warnings, left
     when_complete(req, function()
         if not is_installed then check_command_names(tx, manifest) end
-        warnings = warnings_about(tx, req, manifest, files, sha256, old)
+        warnings = warnings_about(tx, req, manifest, files, old)
     end)
     local changes = old and json.list(diff.changed_files(tx:plugin_files(old.name, old.revision), files))
     local response
@@ -355,13 +352,7 @@ local function install(tx, req)
     elseif is_installed then
         response = change_settings(tx, req, old)
     else
-        local needed = not is_bundle(req.source) and previous_release.capability_of_shipped(manifest.name, sha256)
-        if needed then capabilities.need(tx, needed, "the shipped plugin " .. manifest.name) end
-        previous_release.check_plugin(tx, files, too_new)
-        -- No node writes at such a level, but a released spec of `subscriptions` expects this of a house.
-        for _, grant in ipairs(manifest.grants or {}) do
-            capabilities.need(tx, "door_cards", grant == "card" and "grants.card")
-        end
+        findings.admit_installation(tx, old, { manifest = manifest, sha256 = sha256 }, files)
         if not old and #tx:keys(RECORD) >= PLUGINS_MAX then
             reject("LIMIT", ("%d plugins are installed, which is the limit"):format(PLUGINS_MAX))
         end
@@ -409,6 +400,7 @@ end
 --- Enables or disables a plugin.
 local function switch(tx, req, record, enabled)
     if record.enabled == enabled then return change_response(record, { already = true }) end
+    if enabled then findings.admit_stored(tx, record) end
     record.enabled = enabled
     save(tx, req, record.name, record)
     audit.record(tx, "plugin", enabled and "enabled" or "disabled", record.name)
@@ -437,6 +429,7 @@ function changes.rollback(tx, req, record)
             or ("the plugin %s has no earlier revision"):format(name),
             ("`plugin show %s` lists its revisions, and `plugin disable %s` turns it off"):format(name, name))
     end
+    findings.admit_stored(tx, revision)
     -- `revision` is the old plugin revision to restore. Start with its saved settings. If the active revision has a
     -- setting of the same name, keep that setting's current value, provided that the old revision accepts the value.
     local values, in_active_revision = revision.values or {}, {}
@@ -585,7 +578,10 @@ end
 local function outdated(tx)
     local list = json.list {}
     for _, record in ipairs(installed(tx)) do
-        if shipped.is_outdated(tx, record) then list[#list + 1] = list_entry(record) end
+        if shipped.is_outdated(tx, record) then
+            list[#list + 1] = list_entry(record)
+            list[#list].is_due = findings.is_older(record) or nil
+        end
     end
     return list
 end
@@ -689,8 +685,9 @@ return {
         summary = "List the shipped plugins that can be updated",
         example = "outdated-plugins",
         description = [[Lists the installed copies of shipped plugins that differ from those in this version of Usher.
-            `plugin install usher:NAME` updates one. Your own plugins are never listed, even if they have the name of a
-            shipped one.]],
+            The cluster updates them after an upgrade, so a copy stays in this list only if that has failed, or after a
+            rollback. `plugin install usher:NAME` updates one. Your own plugins are never listed, even if they have the
+            name of a shipped one.]],
         run = outdated,
     },
 }

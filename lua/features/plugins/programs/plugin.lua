@@ -183,38 +183,11 @@ local function install(o)
                 "fix the plugin or its specs, or use --no-test to install without running them")
         end
     end
-    local json, problem = program.try(send_installation, connection, source, bundle, o)
-    if problem and problem.unknown_command then
-        program.fail("CONFLICT", "this node's version of Usher has no plugins", "upgrade every node first")
-    end
-    if not json then error(problem) end
+    local json = send_installation(connection, source, bundle, o)
     if printer.format ~= "table" then return printer:print(json) end
     local response = host.json.decode(json)
     response.permissions, response.grants, response.adds = nil, nil, nil -- The reader has just seen them.
     printer:print(host.json.encode(response), '["name","version","revision","enabled"]')
-end
-
---- Shows what each outdated plugin asks for, and asks once for all of them.
-local function update(o)
-    local connection <close> = cluster.connect(o)
-    local args, outdated = o.given, host.json.decode(connection:call { "usher:outdated-plugins" })
-    for _, plugin in ipairs(outdated) do
-        local planned = host.json.decode(connection:call { INSTALL, "usher:" .. plugin.name, "--check" })
-        gate.tell(("%s %s replaces version %s"):format(planned.name, planned.version, plugin.version))
-        print_list(gate.screen(), "It now also asks to:\n", planned.adds)
-        -- The dry run fails if the plugin needs the update of another one.
-        local tried = program.try(connection.call, connection, { INSTALL, "usher:" .. plugin.name, "--dry-run" })
-        migration_text.print(tried and host.json.decode(tried).migration)
-    end
-    if o.dry_run then return end
-    if outdated[1] and not o.yes then
-        confirm_installation(connection, "Update them?")
-        args[#args + 1] = "--yes"
-    end
-    local printer = printers.new(o.format)
-    printer:print(connection:stream(program.join({ "usher:plugin", "update" }, args,
-        o.author and {} or { "--author", native.user_name() }), printer:hooks()))
-    if not outdated[1] then program.note "no shipped plugin is outdated" end
 end
 
 -- ---- Before an installation ------------------------------------------------------------------
@@ -273,7 +246,7 @@ local YES = { "yes", "bool", for_client = true, help = "do not ask" }
 local DRY_RUN = { "dry-run", "bool", for_client = true, help = "change nothing" }
 local REQUEST = { "request", "string" }
 
-local WITH_CLUSTER = { [install] = true, [rehearse] = true, [compare] = true, [update] = true }
+local WITH_CLUSTER = { [install] = true, [rehearse] = true, [compare] = true }
 
 --- Tells whether the client runs a line. A plugin as JSON is for the node, and so is an unknown name in `check`, or a
 --- shipped one with options. A word with a slash counts as a folder even if there is none.
@@ -359,8 +332,6 @@ return {
                 { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
                 REQUEST, { "check", "bool" }, { "origin", "string" }, { "commit", "string" },
             } },
-        { name = "update", run = update, has_lax_flags = true, summary = "Update all outdated shipped plugins",
-            options = { YES, DRY_RUN, AUTHOR, REQUEST } },
         { name = "list", summary = "List the installed plugins" },
         { name = "show", summary = "Describe an installed plugin",
             args = { NAME },

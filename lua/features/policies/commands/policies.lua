@@ -3,17 +3,16 @@
 --- can always be rolled back.
 local adjustable_default = require "features.policies.adjustable_default"
 local audit = require "features.access.audit"
-local capabilities = require "engine.capabilities"
+local findings = require "features.policies.findings"
 local origin = require "features.sharing.origin"
 local plugin_keys = require "features.plugins.stored"
-local previous_release = require "engine.previous_release"
 local setting_values = require "features.policies.setting_values"
 local stored = require "features.policies.stored"
 local wrappers = require "engine.wrappers"
 
 local VERSIONS_STORED = 16
 local COPY_NOTICE = ("-- This file depends on the internals of Usher %s. Prefer wrapping a command to copying it.\n")
-    :format(capabilities.NEWEST_VERSION)
+    :format(require("base.release").VERSION)
 local ORIGIN = stored.origin.prefix
 
 --- Returns a policy's source files as a table that maps each file name to its text. `source` is either that table as a
@@ -77,8 +76,9 @@ end
 
 --- Deploys `files` as a new policy version, and returns the response. If the files equal those of the active version,
 --- nothing is deployed and the response has `already = true`. `extra` optionally holds more fields for the response.
---- For a rollback, `extra.restored` is the version that the files come from.
-local function deploy_files(tx, req, files, extra)
+--- For a rollback, `extra.restored` is the version that the files come from. `changed_version` is the one of which
+--- they only change the settings.
+local function deploy_files(tx, req, files, extra, changed_version)
     local before = expect(tx, req)
     if before > 0 and same_files(files, tx:policy_files(before)) then
         return version_response(tx, before, { already = true })
@@ -86,7 +86,7 @@ local function deploy_files(tx, req, files, extra)
     extra = extra or {}
     -- The callback receives the new policy after it has been loaded and before it is stored.
     local version = tx:policy_put(files, req.author, extra.restored, function(candidate)
-        previous_release.check_policy(tx, candidate, files)
+        findings.admit(tx, candidate, files, extra.restored or changed_version)
         if req.joint then req.joint.policy = candidate end
         local conflict = wrappers.conflict(candidate)
         if conflict then deny { code = "CONFLICT", message = conflict, hint = "rename one of the options" } end
@@ -134,7 +134,7 @@ local function with_settings(tx, req)
 end
 
 local function deploy(tx, req)
-    origin.check(tx, req)
+    origin.check(req)
     return deploy_files(tx, req, with_settings(tx, req))
 end
 
@@ -258,16 +258,11 @@ local function version_details(tx, version, extra)
     return version_response(tx, version, extra)
 end
 
---- Returns the source code of the default policy and the built-in commands, by file name. A renamed file is also listed
---- under its former name.
+--- Returns the source code of the default policy and the built-in commands, by file name.
 local function default_files(tx)
     local files = tx:policy_default()
     for name, text in pairs(files) do files[name] = name == "policy.lua" and text or COPY_NOTICE .. text end
     for name, text in pairs(adjustable_default.files()) do files[name] = text end
-    for former, present in pairs(require "base.former_names") do
-        local name = former:match "^commands/(.*)"
-        if name then files[name .. ".lua"] = files[present:match "[^/]*$" .. ".lua"] end
-    end
     return files
 end
 
@@ -378,7 +373,7 @@ return {
         options = { setting_values.UNSET, EXPECT, AUTHOR },
         errors = { BADARG = "A setting is unknown, or the policy does not load with its value.",
             CONFLICT = "The policy has no settings, or the newest version is not the expected one." },
-        run = function(tx, req) return deploy_files(tx, req, with_changed_settings(tx, req)) end,
+        run = function(tx, req) return deploy_files(tx, req, with_changed_settings(tx, req), {}, (newest(tx))) end,
         again = function(tx, req) return repeated_response(tx, req, with_changed_settings(tx, req)) end,
     },
     command {

@@ -21,10 +21,9 @@ describe("a policy that no longer loads", function()
         for _, line in ipairs { "book 1 bob A3", "hold 1 bob A3", "best 1 bob 1" } do
             local reply, why = c:call(1, line:match("(%S+) (%S+) (%S+) (%S+)"))
             assert.is_nil(reply)
-            assert.matches("^INTERNAL policy 1 failed to load on the leader; see the leader's log; deploy a", why)
+            assert.matches("^NOTREADY nothing is sold until this is corrected: policy 1: policy.lua:1: ", why)
         end
-        assert.matches("failed to load, so nothing can be sold until another policy is deployed: policy.lua:1: ",
-            c.nodes[1].process:output())
+        assert.matches("nothing is sold until this is corrected: policy 1: policy.lua:1: ", c.nodes[1].process:output())
         assert.equal(0, c:must(1, "seats", "1").counts.booked)
     end)
 
@@ -41,7 +40,7 @@ describe("a policy that no longer loads", function()
         end)
         assert.equal(c.nodes[1].address
             .. ": policy 1 does not load (policy.lua:1): it sells nothing while it is the leader", row.text)
-        assert.matches("`policy show 1`.*`policy rollback`", row.advice)
+        assert.matches("`usher upgrade check`", row.advice)
     end)
 
     it("is fixed by deploying a new policy", function()

@@ -1,5 +1,5 @@
 /* Implements the `tx` methods that validate, deploy and read the policy versions stored in the
- * cluster: policy_put, policy_record, policy_files and policy_default. */
+ * cluster. */
 #include <lauxlib.h>
 #include <string.h>
 
@@ -15,6 +15,7 @@
 #include "policy/rules/rules.h"
 #include "policy/vm/vm_values.h"
 #include "sandbox/lua_fields.h"
+#include "store/older_code.h"
 #include "store/store.h"
 
 /* ---- History --------------------------------------------------------------------------------- */
@@ -196,6 +197,7 @@ static int tx_policy_record(lua_State *L)
         }
         fields_set_integer(L, "restored", h.restored);
     }
+    fields_set_bool(L, "is_older", r.version <= store_older_code(vm_store(L)).policy);
     fields_set_integer(L, "version", r.version);
     fields_set_integer(L, "time", (lua_Integer)r.time_ms);
     fields_set_span(L, "author", r.author);
@@ -281,6 +283,50 @@ static int validate_bundle_entry(lua_State *L)
 {
     validate_bundle(L, vm_to_span(L, 1));
     return 3;
+}
+
+/* tx:policy_load_error(version) returns why a version cannot be loaded, or nil. */
+static int tx_policy_load_error(lua_State *L)
+{
+    object_check_tx(L);
+    const lua_Integer version = luaL_checkinteger(L, 2);
+    luaL_argcheck(L, version >= 0 && version <= UINT32_MAX, 2, "a version expected");
+    lua_pushstring(L, former_policy_load(L, (uint32_t)version));
+    return 1;
+}
+
+struct order_census {
+    lua_State *L; /* The counts by policy version are on top of its stack. */
+    uint64_t older_ms;
+    bool has_joint_orders;
+};
+
+static bool count_order(void *arg, const struct order *o)
+{
+    struct order_census *u = arg;
+    for (uint16_t i = 1; i < o->places_count && o->first_held_ms <= u->older_ms; i++) {
+        u->has_joint_orders |= o->places[i].event != o->places[0].event;
+    }
+    if (o->status == ORDER_HELD || o->status == ORDER_BOOKED) {
+        lua_rawgeti(u->L, -1, o->policy);
+        lua_pushinteger(u->L, lua_tointeger(u->L, -1) + 1);
+        lua_rawseti(u->L, -3, o->policy);
+        lua_pop(u->L, 1);
+    }
+    return true;
+}
+
+/* tx:policy_usage() reads all orders, so only the upgrade check may call it. */
+static int tx_policy_usage(lua_State *L)
+{
+    object_check_tx(L);
+    struct order_census u = { .L = L, .older_ms = store_older_code(vm_store(L)).time_ms };
+    lua_newtable(L);
+    lua_newtable(L);
+    (void)store_orders(vm_store(L), &(struct order_filter){ .status = -1 }, count_order, &u);
+    lua_setfield(L, -2, "open_orders");
+    fields_set_bool(L, "has_joint_orders", u.has_joint_orders);
+    return 1;
 }
 
 /* Rejects a policy deployment because the new policy does not define the ruleset that `event`
@@ -380,6 +426,8 @@ const luaL_Reg policy_version_methods[] = {
     { "policy_record", tx_policy_record },
     { "policy_files", tx_policy_files },
     { "policy_default", tx_policy_default },
+    { "policy_load_error", tx_policy_load_error },
+    { "policy_usage", tx_policy_usage },
     { "completion", tx_completion },
     { "guest_forms", tx_guest_forms },
     { "need_possible", tx_need_possible },

@@ -4,10 +4,14 @@
 local node = ...
 local rehearsal = node.require "node.rehearsal.start"
 local trial_sale = node.require "node.rehearsal.trial_sale"
+local updater = node.require "features.plugins.node.updater"
 local verdict = node.require "node.rehearsal.verdict"
 
 -- Calls a built-in command. The prefix "usher:" selects it even if the policy has a command with the same name.
 local function call(name, arguments) return usher["usher:" .. name](arguments) end
+
+-- The reference generator loads this file without a node.
+if node.every then node.every(updater.TICK_MS, function() updater.tick(node) end) end
 
 local verbs = {}
 
@@ -39,12 +43,6 @@ function verbs.install(req, ctx)
         options.words, options.set = req.words, req.set
         return verbs.rehearse(options, ctx)
     end, install)
-end
-
-function verbs.update(req)
-    local updated, message, code, hint = node.require("features.plugins.node.update").run(node.status(), req)
-    if not updated then return nil, message, code, hint end
-    return updated, { columns = { "name", "version", "revision", "enabled" } }
 end
 
 --- A dry run first reports what would prevent the installation, and gives the plugin's name.
@@ -152,7 +150,6 @@ local FORMS = {
     check = { "BUNDLE|NAME", 1, 1 },
     install = { "BUNDLE|NAME [--set SETTING=VALUE]... [--yes] [--force] [--expect N] [--author WHO]", 1, 1,
         set = true, force = true, expect = true, author = true },
-    update = { "[--yes] [--author WHO]", 0, 0, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true, quick = true },
     set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
@@ -170,7 +167,7 @@ local OPTIONS = {
     { "unset", "string", means = "plugin_setting", many = true, meta = "SETTING",
         help = "for set: return a setting to its default" },
     { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
-    { "yes", "bool", help = "for install, update and rollback: do it without confirmation" },
+    { "yes", "bool", help = "for install and rollback: do it without confirmation" },
     { "force", "bool", help = "for install and rollback: do it whatever a rehearsal would find" },
     { "check", "bool", help = "for rollback: change nothing, and return the warnings of its rehearsal" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
@@ -209,13 +206,12 @@ end
 
 return command {
     name = "plugin", kind = "node", group = "policy", access = "admin",
-    since = "0.3.0", response = "PluginListEntry[]|PluginDetails|PluginChange|PluginChange[]|PluginRehearsal|string",
+    since = "0.3.0", response = "PluginListEntry[]|PluginDetails|PluginChange|PluginRehearsal|string",
     summary = "Install, configure, roll back and remove plugins",
     example = "plugin list",
     description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
-        and `install` installs or upgrades it. `update` upgrades all shipped plugins that are outdated, and keeps their
-        settings and data. `list` and `show` describe the installed plugins. `set` changes settings,
-        and warns if a trial sale then raises an error.
+        and `install` installs or upgrades it. `list` and `show` describe the installed plugins. `set` changes
+        settings, and warns if a trial sale then raises an error.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
         and installs nothing. The command `plugin-set` changes no settings: it writes one of a plugin's stored values.
@@ -224,18 +220,18 @@ return command {
         bundle is a JSON object that maps each file's path to its contents. A plugin that is shipped with Usher is
         installed by name. `usher plugin --help` lists the further verbs and options of the command line.]],
     args = {
-        { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse",
-            "update" }, meta = "VERB", help = "what to do" },
+        { "verb", { "list", "show", "check", "install", "set", "enable", "disable", "rollback", "remove", "rehearse" },
+            meta = "VERB", help = "what to do" },
         { "words", "string", selects = true, means = "plugin_word", many = true, optional = true, meta = "NAME|BUNDLE",
             help = "a plugin's name or a bundle, followed by settings for `set` or a revision for `rollback`" },
     },
     options = OPTIONS,
     errors = {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
-        DENIED = "`install` and `update` need `--yes`, and so does a `rollback` that cannot restore all data. "
+        DENIED = "`install` needs `--yes`, and so does a `rollback` that cannot restore all data. "
             .. "`install` also fails if its rehearsal has new errors.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
-        CONFLICT = "The active revision is not the expected one, or a node is too old for the plugin.",
+        CONFLICT = "The active revision is not the expected one, or an upgrade is not final yet.",
     },
     run = run,
 }

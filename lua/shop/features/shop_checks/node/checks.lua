@@ -8,27 +8,8 @@ local row = require("base.health").row
 local GUESTS_GRACE_MINUTES = 120
 local HOUR_MS = 3600000
 
---- The prices that a shipped plugin gets wrong before a version.
-local WRONG_BEFORE = {
-    subscriptions = { "1.3", "a subscriber's ticket costs the single price after `change-type`" },
-    members = { "1.3", "a member's added or changed ticket can miss its discount" },
-}
-
-local function sortable(version) return (version:gsub("%d+", function(n) return ("0"):rep(9 - #n) .. n end)) end
-
-local function outdated_text(plugin)
-    local version, fault = table.unpack(WRONG_BEFORE[plugin.name] or {})
-    local is_wrong = version and sortable(plugin.version or "") < sortable(version)
-    return ("%s is outdated: this version of Usher ships a newer one%s")
-        :format(plugin.name, is_wrong and "; until you update it, " .. fault or "")
-end
-
---- Returns a warning for each outdated plugin. During an upgrade it returns nothing, because a copy that differs from
---- this node's may be the newer one.
-local function check_outdated(view)
-    for _, member in ipairs(view.fresh) do
-        if member.vitals.build_hash ~= view.fresh[1].vitals.build_hash then return end
-    end
+--- Returns a warning for each plugin that the cluster could not update, or that was rolled back.
+local function check_outdated()
     local outdated, problem = usher.call("usher:outdated-plugins", {})
     if not outdated then
         return { check = "plugins", status = "warn", text = "cannot check for outdated plugins: " .. problem,
@@ -37,8 +18,8 @@ local function check_outdated(view)
     local rows = {}
     for _, plugin in ipairs(outdated) do
         rows[#rows + 1] = { check = "plugins", status = "warn", grace_minutes = 14 * 24 * 60,
-            text = outdated_text(plugin),
-            advice = "run `usher plugin update`, which updates all outdated plugins and keeps their settings and data" }
+            text = plugin.name .. " is outdated: this version of Usher ships a newer one",
+            advice = ("run `usher plugin install usher:%s`, which keeps its settings and data"):format(plugin.name) }
     end
     return rows
 end
