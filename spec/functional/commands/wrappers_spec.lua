@@ -46,7 +46,7 @@ describe("a wrapped command", function()
         assert_charged(json.decode(assert(client:call "EXEC")[1]))
         assert_charged(select(2, c.web:post(1, "/v1/cancel", { order = book(), by_phone = true, why = "ill" })))
         cluster.write(c.dir .. "/phone.lua", 'print(usher.cancel { arg[1], by_phone = true }.refund_owed)')
-        assert.equal("2300\n", usher("", "run", c.dir .. "/phone.lua", book()))
+        assert.equal("2300\n", usher("", "run", "--yes", c.dir .. "/phone.lua", book()))
     end)
 
     it("charges a repeated request once", function()

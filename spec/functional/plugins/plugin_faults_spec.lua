@@ -15,8 +15,9 @@ describe("a faulty plugin", function()
 
     it("is stopped at its budget, even if it catches the error or cannot be interrupted", function()
         for _, path in ipairs { "/spin", "/catch", "/sort" } do
+            local limit = path == "/spin" and "instruction budget" or "took more than %d+ ms"
             assert.equal(500, (web:get(1, "/x/faulty" .. path, "-m", "120")))
-            plugin_cluster.doctor_row(c, 1, path .. " failed .*faulty/plugin.lua:%d+: .* instruction budget")
+            plugin_cluster.doctor_row(c, 1, path .. " failed .*faulty/plugin.lua:%d+: .* " .. limit)
         end
         c:must(1, "enqueue", "faulty/sort")
         plugin_cluster.logged(c, 1, "faulty/sort: attempt 1")

@@ -78,9 +78,9 @@ describe("the coverage of specs", function()
     end)
 
     it("covers a script", function()
-        write { ["script.lua"] = '\nif #usher.events {} > 1 then\nprint "many"\nend\nprint "done"\n',
+        write { ["script.lua"] = 'if #usher.events {} > 1 then\nprint "many"\nend\nprint "done"\n',
             ["a_spec.lua"] = HOUSE .. 'it("runs", function() house():run_script "script.lua" end)' }
-        assert.equal("The specs ran 3 of 4 lines.\nNever ran: script.lua:3\n", report("script", 0))
+        assert.equal("The specs ran 2 of 3 lines.\nNever ran: script.lua:2\n", report("script", 0))
     end)
 
     it("runs no spec if the LCOV file cannot be written", function()

@@ -194,15 +194,14 @@ describe("usher policy check", function()
     it("warns about each duration without a unit, but not in comments and strings", function()
         local status, out = check [==[
             -- hold_ttl = 600000
-            local function take(tx, req) return tx:take { seats = req.seats, hold = 600 } end
+            local function take(tx, req) return tx:hold { seats = req.seats, ttl = 600 } end
             local function later(tx) tx:enqueue("x", "--", { delay = 15 * 60 }) tx:enqueue("y", nil, { delay = 0 }) end
-            return policy { hold_ttl = 600, hold_max = "1h", name = "wait_ttl = 5, ", --[[
+            return policy { hold_ttl = "10m", hold_max = "1h", name = "wait_ttl = 5, ", --[[
                 hold = 1, ]] settings = { threshold = 5, wait_ttl = 5 .. "m", take, later } }]==]
         assert.equal(0, status)
         assert.equal([[
-policy.lua:2: hold = 600 means 600 milliseconds: add a unit, such as "10m"
-policy.lua:3: delay = 900 means 900 milliseconds: add a unit, such as "10m"
-policy.lua:4: hold_ttl = 600 means 600 seconds: add a unit, such as "10m"
+policy.lua:2: ttl = 600 needs a unit: write "600s"
+policy.lua:3: delay = 900 needs a unit: write "900ms"
 ]], out:match "\n(.*)")
     end)
 
@@ -212,7 +211,7 @@ policy.lua:4: hold_ttl = 600 means 600 seconds: add a unit, such as "10m"
         local status, out = run("plugin", "check", dir)
         assert.equal(0, status)
         assert.matches("plugin.lua:2: sleep(900) means 900 seconds", out, 1, true)
-        assert.matches("plugin.lua:2: repeat_after(900) means 900 milliseconds", out, 1, true)
+        assert.matches("plugin.lua:2: repeat_after(900) needs a unit", out, 1, true)
     end)
 
     it("is matched by `plugin check`, which warns about a failure that would go unnoticed", function()

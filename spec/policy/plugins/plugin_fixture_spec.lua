@@ -176,7 +176,7 @@ describe("the fixture's script host", function()
         assert.matches("memory limit",
             failure "local t, s = {}, ('x'):rep(1 << 20) for i = 1, 99 do t[i] = s .. i end".error)
         assert.matches("too large", failure "return { body = ('x'):rep(1024):rep(9 << 10) }".error)
-        assert.matches("too much CPU time",
+        assert.matches("one comparison of table.sort took more than",
             failure "table.sort({ 1, 2 }, function() while true do tonumber '1.2345678901234567e300' end end)".error)
         assert.matches("inside a sort",
             failure("table.sort({ 1, 2 }, function() return usher.events() end)", 'commands = { "events" }').error)

@@ -120,7 +120,7 @@ describe("check warns about", function()
         ["an object in a text"] = { check 'print("at " .. ask.event)', "use ask.event.id" },
         ["a changed order"] = { policy(hook "order.price = 0"), "order is read-only: use a method of tx" },
         ["a list as a number"] = { check "if ask.seats > 4 then end", "its length is #ask.seats" },
-        ["a duration without a unit"] = { policy "hold_ttl = 10 * 60", "600 seconds: add a unit" },
+        ["a duration without a unit"] = { policy(hook 'tx:enqueue("x", nil, { delay = 10 * 60 })'), "needs a unit" },
         ["a dropped failure"] = { plugin(job "usher.cancel {}" .. ', needs = { commands = { "cancel" } }'),
             "use assert(...)" },
         ["undeclared mail"] = { plugin(job "return mail {}"), "add mail = true to needs" },

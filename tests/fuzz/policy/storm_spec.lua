@@ -16,7 +16,7 @@ local function check(h, seed)
     for _, order in ipairs(h:orders()) do
         if order.status == "held" or order.status == "booked" then
             for _, place in ipairs(order.seats) do
-                if not place.count then -- A standing area can be in many orders.
+                if not place.area then -- A standing area can be in many orders.
                     local key = place.event .. " " .. place.seat
                     assert(not mine[key], ("seed %d: %s is in two orders"):format(seed, key))
                     mine[key] = order.order
