@@ -6,11 +6,12 @@ local process = require "spec.support.process"
 local uv = require "luv"
 
 local SCRIPT = [[
+local is_broken = false
 local function wait_while(key) while usher.call("get", key) do sleep "20ms" end end
 on("commit", function(entry)
     for _, change in ipairs(entry.changes) do
         wait_while "stall"
-        assert(not BROKEN, "a bug")
+        assert(not is_broken, "a bug")
     end
     if entry.missed then append("seen", ("missed:%d "):format(entry.missed)) end
     for _, change in ipairs(entry.changes) do append("seen", change.seat .. " ") end
@@ -73,7 +74,7 @@ describe("a script", function()
 
     it("counts failed calls in `missed` through a reload and a restart, and all nodes warn until cleared", function()
         start(3)
-        deploy(1, SCRIPT:gsub("BROKEN", "true"))
+        deploy(1, SCRIPT:gsub("is_broken = false", "is_broken = true"))
         local first = book("A1").index
         local last = book("A2").index
         local failure = ("old.lua has failed to handle log entries from %d to %d"):format(first, last)
@@ -157,9 +158,9 @@ describe("a script", function()
     end)
 
     it("is named by `doctor` while its handlers trigger themselves", function()
-        start(1, [[on("commit", function(entry) usher.set("cursor", entry.index) end)]])
+        start(1, [[on("commit", function(entry) assert(usher.set("cursor", entry.index)) end)]])
         expect_doctor(1, "old.lua:1 has triggered itself")
-        deploy(1, [[on_job("again", function() usher.enqueue "again" end)]])
+        deploy(1, [[on_job("again", function() assert(usher.enqueue "again") end)]])
         c:must(1, "enqueue", "again")
         expect_doctor(1, "the job again of .*old.lua has enqueued itself")
         deploy(1, [[on_job("again", function() end)]])

@@ -37,7 +37,7 @@ describe("a script without a declaration", function()
             save(([[local sailing = arg[1]
                 for o in usher.each("orders", { event = %s, status = "booked" }) do assert(usher.cancel(o.id)) end]])
                 :format(filter))
-            assert.matches(message, run(1, "--yes", path, "other"), 1, true)
+            assert.matches(message, run(1, "--max-writes=9", path, "other"), 1, true)
             assert.same({ "booked", "booked" }, field_of_orders "status")
         end
     end)

@@ -142,6 +142,14 @@ describe("jobs", function()
         assert.not_equal(id, job.id)
     end)
 
+    it("can be delayed and repeated by the longest duration", function()
+        run "enqueue poll"
+        house:run_jobs(function(job) job:repeat_after "3650d" end)
+        run "enqueue poll --delay 3650d"
+        local jobs, due_at = house:jobs(), house.now + 3650 * 86400000
+        assert.same({ due_at, due_at }, { jobs[1].due_at, jobs[2].due_at })
+    end)
+
     it("cannot repeat after a number without a unit", function()
         run "enqueue poll"
         house:run_jobs(function(job) job:repeat_after(30) end)
@@ -271,7 +279,7 @@ describe("jobs", function()
     it("reject invalid names and options", function()
         for _, line in ipairs {
             "add a/b", "add ''", "add " .. ("n"):rep(65), [[add a '{"at":1,"delay":"1s"}']], [[add a '{"key":""}']],
-            [[add a '{"attempts":0}']], [[add a '{"delay":9223372036854775807}']], "jobs pause 'a b'",
+            [[add a '{"attempts":0}']], [[add a '{"at":9223372036854775807}']], "jobs pause 'a b'",
             "jobs list --state dead --after x", "finish-jobs {}", "finish-jobs [1]", [=[finish-jobs '[{"id":"x"}]']=],
         } do
             assert.equal("BADARG", code(line), line)
