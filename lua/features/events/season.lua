@@ -26,7 +26,7 @@ end
 local function own_seat(draw, order)
     local seat = draw:pick(order.seats)
     if not (seat and seat.event) then return nil end
-    local label = seat.count and ("%s*%d"):format(seat.seat, draw.random:int(1, seat.count)) or seat.seat
+    local label = seat.area and ("%s*%d"):format(seat.seat, draw.random:int(1, seat.count)) or seat.seat
     return seat.event ~= order.seats[1].event and seat.event .. ":" .. label or label
 end
 

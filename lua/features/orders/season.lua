@@ -25,7 +25,7 @@ local function confirm(draw)
     return hold and { "confirm", hold.order, draw:pick { "--method=cash", "--method=card", "--unpaid" } }, "cashier"
 end
 
-local function place_of(seat) return ("%s:%s%s"):format(seat.event, seat.seat, seat.count and "*1" or "") end
+local function place_of(seat) return ("%s:%s%s"):format(seat.event, seat.seat, seat.area and "*1" or "") end
 
 --- Returns the places that an order has had at other events than `event`.
 local function former_places(season, id, event)

@@ -33,8 +33,8 @@ local function key_of(line) return ("%s:%s=%s"):format(line.event, line.seat, li
 local function count_tickets(counts, order, sign)
     for _, place in ipairs(order and order.status == "booked" and order.seats or {}) do
         local key = key_of(place)
-        counts[key] = counts[key] or { event = place.event, is_standing = place.count ~= nil, count = 0 }
-        counts[key].count = counts[key].count + sign * (place.count or 1)
+        counts[key] = counts[key] or { event = place.event, is_standing = place.area ~= nil, count = 0 }
+        counts[key].count = counts[key].count + sign * place.count
     end
 end
 

@@ -254,7 +254,7 @@ describe("members", function()
             house:play "o = book 1 ann A1=child A2=child --method cash"
             house:grants("add-seats $o A3", { price = 3700 })
             house:grants "cancel $o A3"
-            assert.is_nil(house:grants("order $o", { price = 1800, balance = 0 }).refund_owed)
+            assert.equal(0, house:grants("order $o", { price = 1800, balance = 0 }).refund_owed)
         end)
 
         it("keeps the percentage of its sale, while an added or moved ticket gets today's", function()
@@ -293,7 +293,7 @@ describe("members", function()
         it("is not lost to a dearer ticket that staff give away", function()
             join "ann"
             house:play "o = book 1 ann A1=child A2=child --method cash"
-            assert.is_nil(house:grants("add-seats $o A3 --waive-price", { price = 1800, balance = 0 }).refund_owed)
+            assert.equal(0, house:grants("add-seats $o A3 --waive-price", { price = 1800, balance = 0 }).refund_owed)
         end)
 
         it("is rounded after a change of type as in a sale, and as before when that is undone", function()

@@ -234,7 +234,7 @@ end
 --- Moves a ticket of any booking after some upheavals. Chance would rarely sell seats with a type and the voucher.
 local function move_after_upheavals(draw)
     local order = draw.random:chance(80) and draw:order(function(one)
-        return one.status == "booked" and one.seats[1] and not one.seats[1].count
+        return one.status == "booked" and one.seats[1] and not one.seats[1].area
     end)
     if not order then
         local row, number = draw:pick { "A", "B" }, draw.random:int(1, 5)

@@ -34,7 +34,7 @@ local function books(view, list, field, value)
         for _, change in ipairs(step.changed) do
             local rows = (change.now.order or {}).status == "booked" and (change.now[view] or {})[list]
             for _, row in ipairs(rows or {}) do
-                if row[field] == value and (list ~= "seats" or row.count) then return true end
+                if row[field] == value and (list ~= "seats" or row.area) then return true end
             end
         end
     end

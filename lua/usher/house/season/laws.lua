@@ -220,6 +220,7 @@ function M.undoing(season, step, memory)
     for i, one in ipairs(steps) do
         twin = twin or is_undone(season, one, steps[i + 1]) and season.new { parts = season.parts, laws = {} }
     end
+    if twin then twin.house.accepts_comps = season.house.accepts_comps end
     while twin and steps[at] do
         local own = steps[at]
         note_orders(own)

@@ -84,11 +84,12 @@ describe("the audit trail", function()
     end)
 
     it("has such a payment of a new booking too", function()
-        h:grants "book show-1 ann A1 --method imported"
+        h.accepts_comps = true
+        h:grants "book show-1 ann A1 --method comp"
         ben:grants "book show-1 bob A2"
         ben:grants("confirm " .. ben:grants "hold show-1 cy A3".order .. " --method imported")
         assert.same({ "ben marked-paid imported 4620", "ben marked-paid elsewhere 4620",
-            "meg marked-paid imported 4620" }, exceptions())
+            "meg marked-paid comp 4620" }, exceptions())
     end)
 
     it("omits a program's own payments, imports, and what follows from an earlier payment", function()

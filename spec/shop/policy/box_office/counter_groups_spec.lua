@@ -81,7 +81,7 @@ describe("a note", function()
             h:refuses(("add-note %s %s"):format(id, ("x"):rep(501)), { code = "BADARG" })
             h:grants(("add-note %s coach"):format(id))
             assert.equal("coach", h:grants("order-notes " .. id).notes[1].text)
-            assert.is_nil(h:grants("order " .. id).staff_notes)
+            assert.is_nil(rawget(h:grants("order " .. id), "staff_notes"))
             h:grants(ending:format(id))
             assert.same({}, h:grants("order-notes " .. id).notes)
         end

@@ -203,7 +203,7 @@ describe("an exchange to another date", function()
         h:play "sell 1 ann A1 A2 --method card"
         h:refuses("move $ann 1:A1 2:A1 1:A2 2:A2 --method cash --price 2000", { code = "CONFLICT" })
         h:grants("move $ann 1:A1 2:A1 1:A2 2:A2 --method cash --price 3000", { balance = 0 })
-        assert.is_nil(h:grants("move $ann 2:A1 3:A1 --method cash", { price = 2100, balance = 0 }).refund_owed)
+        assert.equal(0, h:grants("move $ann 2:A1 3:A1 --method cash", { price = 2100, balance = 0 }).refund_owed)
         assert.same({ "payment card 2000", "payment cash 1000", "refund cash 900" }, money_of(h, "$ann"))
         h:play "sell 1 bob A3 --unpaid"
         h:grants("move $bob 1:A3 2:A3 --method cash", { paid = 500, balance = 1000 })

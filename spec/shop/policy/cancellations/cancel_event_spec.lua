@@ -88,7 +88,7 @@ describe("a cancelled event", function()
                 local left, order = left_after("5m", id), h:grants("order " .. id)
                 assert.same(is_undone and { false, 2200, "booked", 0 } or { true, 4400, "cancelled", 0 },
                     { left.mails > 0, left.refunded, order.status, order.balance or 0 })
-                assert.is_nil(order.refund_owed)
+                assert.equal(0, order.refund_owed)
             end
         end)
     end

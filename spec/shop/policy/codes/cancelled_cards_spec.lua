@@ -119,7 +119,7 @@ describe("only a manager", function()
         cashier:grants(("cancel %s A1 A2"):format(order), { balance = 10000 })
         assert.equal("suspended", run("gift-cards %s", order)[1].status)
         cashier:grants(("pay %s --method cash"):format(order))
-        assert.is_nil(cashier:grants(("cancel %s A3"):format(order)).refund_owed)
+        assert.equal(0, cashier:grants(("cancel %s A3"):format(order)).refund_owed)
         assert.equal(0, given_count())
     end)
 

@@ -183,7 +183,7 @@ describe("a payment provider", function()
             house:grants("cancel " .. order)
             house:advance "2m"
             assert.equal("expired", attempt_of(open).status)
-            assert.is_nil(order_of(order).refund_owed)
+            assert.equal(0, order_of(order).refund_owed)
             assert.same({}, house:jobs())
             assert.same({}, reconcile())
         end)
@@ -241,7 +241,7 @@ describe("a payment provider", function()
             assert.is_true(calls.refunds < 70, calls.refunds)
             payment.refunds[1].status = "made"
             notify(payment)
-            assert.is_nil(order_of(order).refund_owed)
+            assert.equal(0, order_of(order).refund_owed)
             house:advance "7h"
             assert.same({ 1, 0 }, { #payment.refunds, #house:jobs() })
         end)

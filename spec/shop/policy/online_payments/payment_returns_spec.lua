@@ -399,7 +399,7 @@ describe("a payment provider", function()
             notify(payment)
             house:advance "5m"
             assert.same({ 2, "made" }, { #payment.refunds, payment.refunds[2].status })
-            assert.is_nil(order_of(order).refund_owed)
+            assert.equal(0, order_of(order).refund_owed)
         end)
 
         it("sends no refund again while an inquiry is open, and refunds after it is closed", function()
@@ -409,7 +409,7 @@ describe("a payment provider", function()
             assert.same({ 1, {} }, { #payment.refunds, dead_jobs() })
             payment.chargebacks[1].status = "failed"
             house:advance "2h"
-            assert.is_nil(order_of(order).refund_owed)
+            assert.equal(0, order_of(order).refund_owed)
         end)
 
         it("owes nothing if a partial refund bounces after the bank has taken the whole amount", function()

@@ -43,7 +43,7 @@ local function some_payment() return pick { "", " --method cash", " --unpaid" } 
 local function some_order(model)
     local order = pick(math.random(5) > 1 and model.live or model.orders) or { order = "none", seats = {} }
     local place = pick(order.seats) or { seat = "A1" }
-    return order.order, place.count and place.seat .. "*1" or place.seat
+    return order.order, place.area and place.seat .. "*1" or place.seat
 end
 
 local function random_command(model)

@@ -24,18 +24,20 @@ end
 --- Returns copies of the tickets on today's terms, and a map from each ticket to its copy.
 function M.quote(world, tickets, voucher)
     local group_of, charges, quoted, copy_of = grouping(world, tickets), {}, {}, {}
+    local sizes = { order = #tickets }
+    for _, ticket in ipairs(tickets) do sizes[ticket.event] = (sizes[ticket.event] or 0) + 1 end
     for i, ticket in ipairs(tickets) do
         local tariff, group = world.tariffs[world.events[ticket.event].tariff], group_of(ticket)
         if not charges[group] then
             charges[group] = { voucher and instance(world, voucher, group) }
             for _, charge in ipairs(tariff.charges) do
-                if #tickets >= (charge.from_size or 1) then
+                if sizes[group] >= (charge.from_size or 1) then
                     table.insert(charges[group], instance(world, charge, group))
                 end
             end
         end
         local copy = terms.copy(ticket)
-        copy.price, copy.source, copy.shares = tariffs.price(tariff, ticket, #tickets), tariff.source, {}
+        copy.price, copy.source, copy.shares = tariffs.price(tariff, ticket, sizes[ticket.event]), tariff.source, {}
         local prices = tariff.prices[ticket.category]
         copy.sold_at = tariff.source == "price-list"
             and { full = prices.full, child = prices.child, category = ticket.category, number = tariff.number }

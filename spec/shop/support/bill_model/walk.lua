@@ -76,7 +76,7 @@ local function step(world, rng, counts)
     assert(response or rejection.code ~= "INTERNAL" and not rejection.message:find "wrong tax", "it must not fail")
     if not response then return end
     counts[name] = (counts[name] or 0) + 1
-    for _, order in ipairs(response.orders or { response.order and response or nil }) do
+    for _, order in ipairs(response.order and { response } or response.orders or {}) do
         law.check(world, house:grants { "bill", order.order })
     end
 end
