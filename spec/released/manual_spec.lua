@@ -106,9 +106,10 @@ describe("the examples of " .. release.version, function()
         finally(function() c:close() end)
         local function check(program, kind, code)
             local folder = c.dir .. "/" .. kind
+            local path = ("%s/%s.lua"):format(folder, kind)
             uv.fs_mkdir(folder, tonumber("700", 8))
-            files.write(("%s/%s.lua"):format(folder, kind), code)
-            local status, out, err = process.run({ program, kind, "check", folder },
+            files.write(path, code)
+            local status, out, err = process.run({ program, kind, "check", kind == "script" and path or folder },
                 { env = { USHER_ADDR = c:addresses() }, seconds = 60 })
             return status == 0, out .. err
         end
