@@ -172,8 +172,9 @@ local IN_COMMAND = {
 local SCRIPT = "house:script [[%s]]\n%s"
 local FETCH = SCRIPT:format('on("start", function() http { url = "https://crm.example/up" } end)',
     'house:fake_http("https://crm.example", { status = 204 })\nhouse:fire "start"\nassert(#house:sent_http() == 1)')
-local MAIL = SCRIPT:format('on("start", function() mail { to = "ann@example.com", subject = "Up", text = "Up" } end)',
-    'house:fake_mail(function() return true end)\nhouse:fire "start"\nassert(#house:sent_mail() == 1)')
+local MAIL = SCRIPT:format(
+    'on("stop", function() mail { to = "ann@example.com", subject = "Bye", text = "Bye" } end)',
+    'house:fake_mail(function() return true end)\nhouse:fire "stop"\nassert(#house:sent_mail() == 1)')
 local LOG = SCRIPT:format('on("start", function() log.info "up" end)', 'house:fire "start"\nassert(house:logged()[1])')
 local TIMER = 'every("1h", function() append("hours.txt", "tick") end)'
 local JOB = 'house:deploy [[return policy { hooks = { booked = function(tx) tx:enqueue "thank" end } }]]\n'

@@ -201,7 +201,7 @@ local POLICY_GLOBALS = { deny = true, policy = true, rule = true, rules = true, 
 
 --- Returns a hint if a statement has failed because it uses what only a policy has.
 local function scratch_hint(statement, problem)
-    local name = (problem.message or ""):match "nil value %(global '(%a+)'%)" or statement:match "^%s*(policy)%s*{"
+    local name = (problem.message or ""):match "global '(%a+)'" or statement:match "^%s*(policy)%s*{"
     return POLICY_GLOBALS[name]
         and ("`%s` belongs in a policy; type `scratch` to try it on a private copy"):format(name)
 end

@@ -176,7 +176,9 @@ return function(session, path)
     if script.arguments[1] then
         body = ("assert(arg[%d], %s)\n%s"):format(#script.arguments, literal("usage: usher run " .. run), body)
     end
-    local keep = (used._1 or used._2 or used._3) and "_, _1, _2, _3 = value, value, _1, _2" or "_ = value"
+    local has_history = used._1 or used._2 or used._3
+    if has_history then body = "_1, _2, _3 = nil, nil, nil\n" .. body end
+    local keep = has_history and "_, _1, _2, _3 = value, value, _1, _2" or "_ = value"
     local text = HEADER:format(run, keep)
     if used.as_words then text = text .. WORDS end
     if used.as_text then text = text .. TEXT end

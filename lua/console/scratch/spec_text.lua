@@ -82,7 +82,8 @@ local function assertion(built, trial, line, user)
     if type(response) ~= "table" then
         return response == nil and text or ("assert.equal(%s, %s)"):format(literal(response), text)
     end
-    local orders = trial.ok and (type(response.orders) == "table" and response.orders or { response }) or {}
+    local several = rawget(response, "orders") -- An order raises an error for a field that it lacks.
+    local orders = trial.ok and (type(several) == "table" and several or { response }) or {}
     for i, id in ipairs(trial.orders) do
         if id ~= "" and type(orders[i]) == "table" then built.orders[id] = orders[i].order end
     end

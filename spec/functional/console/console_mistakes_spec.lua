@@ -270,7 +270,10 @@ describe("after a mistake, the console", function()
 
     it("takes Ctrl-C at the question for a no, and keeps the session", function()
         open()
-        t:line(with_event "kept = 40; usher.book('EVENT', nme or 'ann', 'A1')")
+        t:line "kept = 40; who = 'ann'"
+        t:line "who = nme"
+        t:wait "there is no global 'nme'"
+        t:line(with_event "usher.book('EVENT', who, 'A1')")
         t:wait "[y/N]"
         t:press "C-c"
         t:wait "DENIED canceled"

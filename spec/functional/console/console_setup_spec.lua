@@ -38,7 +38,7 @@ describe("the console", function()
             { dir = c.dir, width = 200, env = { XDG_STATE_HOME = dir, XDG_CONFIG_HOME = dir } })
         t:wait "consolerc stopped at line 6"
         t:wait_last "node0(leader, read-only)@default>"
-        t:line "= { times(7), skipped }"
+        t:line '= { times(7), rawget(_ENV, "skipped") }'
         t:wait "\n[42]\n"
         restart()
         t:wait_last "node0(leader, read-only)@default>"
@@ -69,23 +69,25 @@ describe("the console", function()
     end)
 
     it("reads no start-up file for a pipe or -c", function()
-        assert.same({ 0, "nil\n", "" }, { pipe "= times\n" })
-        assert.same({ 0, "nil\n", "" }, { pipe("", "-c", "= times") })
+        assert.same({ 0, "nil\n", "" }, { pipe '= rawget(_ENV, "times")\n' })
+        assert.same({ 0, "nil\n", "" }, { pipe("", "-c", '= rawget(_ENV, "times")') })
     end)
 
     it("refuses every write of a read-only session", function()
-        cluster.write(dir .. "/write.lua", "usher.set('k', 1)")
+        cluster.write(dir .. "/write.lua", "assert(usher.set('k', 1))")
         local lines = { "book gala ann A1", "usher.book('gala', 'ann', 'A1')", "usher:set k 1", "snapshot",
             "usher.call('book', 'gala', '--', '--dry-run', 'A1')", "cancel-event gala", "policy rollback",
             "policy deploy lua/policy/cinema --yes", "apply " .. dir, "run " .. dir .. "/write.lua",
-            "run " .. dir .. "/write.lua --dry-run", "run --review --yes " .. dir .. "/write.lua",
+            "run " .. dir .. "/write.lua -- --dry-run", "run --review --yes " .. dir .. "/write.lua",
             "backup-verify --repair", "backup-offsite",
             "jobs pause", "people remove ann", "key create k", "webhooks --test w", "settings-set a=--check",
             "apply " .. dir .. " --author --dry-run", "policy rollback -- --check",
             "append('notes', 'x')", "read-only off", "set k 1" }
-        local status, _, err = pipe(table.concat(lines, "\n"), "--read-only")
-        assert.same({ 1, #lines }, { status, select(2, err:gsub("NOPERM", "")) }, err)
-        assert.not_matches("read%-only off", err)
+        for _, line in ipairs(lines) do
+            local status, _, err = pipe(line, "--read-only")
+            assert.same({ 1, "NOPERM" }, { status, err:match "NOPERM" }, line .. ": " .. err)
+            assert.not_matches("read%-only off", err)
+        end
         assert.same({}, c:must(1, "orders"))
         assert.is_nil((c:json(1, "get", "k")))
     end)
@@ -96,8 +98,9 @@ describe("the console", function()
             scratch\nbook gala ann A1\nleave\nread-only off\nset allowed 1\n")
         assert.equal(0, status, err)
         assert.equal(1, c:must(1, "get", "allowed").value)
-        err = select(3, pipe("read-only\nset k 1\napply " .. dir))
-        assert.equal(2, select(2, err:gsub("`read%-only off`", "")), err)
+        for _, line in ipairs { "set k 1", "apply " .. dir } do
+            assert.matches("`read%-only off`", (select(3, pipe("read-only\n" .. line))))
+        end
     end)
 
     it("allows the dry run of a script", function()
@@ -139,8 +142,8 @@ describe("the console", function()
         local ends, out = assert(uv.pipe()), dir .. "/piped.txt"
         local console = process.start({ cluster.usher, "console", c:addresses(), "--read-only" },
             { stdin = ends.read, out = out })
-        uv.fs_write(ends.write, "set k 1\n")
-        process.wait_for("the first refusal", 20, function() return console:output():find "NOPERM" end)
+        uv.fs_write(ends.write, "events\n")
+        process.wait_for("the first response", 20, function() return console:output():find "gala" end)
         restart()
         uv.fs_write(ends.write, "set k 1\n")
         uv.fs_close(ends.write)

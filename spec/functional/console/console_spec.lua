@@ -131,7 +131,7 @@ describe("the console and `usher run`", function()
             "every('1s', print)", "on('commit', print)", "check('x', print)" } do
             assert.matches("^BADARG console:1: ", (select(3, usher { "console", "-c", line })))
         end
-        assert.matches("\nBADARG stdin:2: ", (select(3, usher({ "run", "-" }, "\nreturn usher.boook{}"))))
+        assert.matches("^error: stdin:2: ", (select(3, usher({ "run", "-" }, "\nreturn usher.boook{}"))))
     end)
 
     it("prints a table that is not JSON, and explains that `run` needs a script", function()
@@ -185,11 +185,11 @@ describe("the console and `usher run`", function()
 
     it("returns a rejection to a script as nil, message, code", function()
         c:must(1, "book", "1", "ann", "A9")
-        local _, out = usher { "run", script('print(usher.book{"1", "bob", "A9"})') }
+        local _, out = usher { "run", "--yes", script('print(usher.book{"1", "bob", "A9"})') }
         assert.truthy(out:find("^nil\tseat A9 of event 1 is booked.*\tTAKEN"), out)
         c:must(1, "add-chart", "hall", '[{"row":"A","seats":4}]')
         local again = script('print(usher.call("add-chart", "hall", json.encode { { row = "A", seats = 4 } }))')
-        _, out = usher { "run", again }
+        _, out = usher { "run", "--yes", again }
         assert.truthy(out:find("^nil\tchart 'hall' already exists.*\tCONFLICT\n$"), out) -- This rejection has no hint.
     end)
 
@@ -293,6 +293,7 @@ describe("the console and `usher run`", function()
         local seen, runs = {}, {}
         local peer = silent.listen(function(bytes, link)
             local id = bytes:match "%-%-request=(%a+)"
+            if bytes:find "commands" then return link:write "$2\r\n[]\r\n" end
             if not id then return link:write "+OK\r\n" end -- The console opens a session.
             local reply = seen[id] and "-NOQUORUM there is no leader\r\n" or first_replies[id]
             seen[id] = true

@@ -83,7 +83,8 @@ describe("the console's Lua tools", function()
         run 'wanted = { "A1", "A2" }'
         assert.matches("customer +guest%-7\nseats +A1 A2", run 'hold gala $("guest-" .. 7) $wanted')
         assert.matches("status +booked", run "confirm $_.order")
-        assert.matches("BADARG `%$_.ordr` is nil", run "cancel $_.ordr")
+        assert.matches("BADARG .*no field 'ordr'", run "cancel $_.ordr")
+        assert.matches("BADARG `%$wanted.ordr` is nil", run "cancel $wanted.ordr")
         assert.matches("status +cancelled", run "cancel $_")
         run "set list $wanted"
         assert.matches("value +A1 A2", run "get list")
@@ -107,7 +108,7 @@ describe("the console's Lua tools", function()
     end)
 
     it("replaces only arguments that cannot be text in the lines of a program", function()
-        local status, out = c:run("console", "-c", "x = 1", "-c", "set key $x", "-c", "get key",
+        local status, out = c:run("console", "-c", "x = 1", "-c", "set key '$x'", "-c", "get key",
             "-c", "hold gala ann B1 B2", "-c", "release $_.order")
         assert.equal(0, status)
         assert.matches("%$x.*released", out)

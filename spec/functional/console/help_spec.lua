@@ -176,7 +176,7 @@ describe("help", function()
         cluster.write(c.dir .. "/client.lua", table.concat(client, "\n"))
         cluster.write(c.dir .. "/node.lua", table.concat(node, "\n"))
         -- The profile has no `outgoing` and no relay, so `http` and `mail` send nothing.
-        assert.matches("2027%-05%-01 19:30", output("run", c.dir .. "/client.lua"))
+        assert.matches("2027%-05%-01 19:30", output("run", "--yes", c.dir .. "/client.lua"))
         cluster.write(c.dir .. "/scripts.lua",
             ("return { default = { nodes = { 'localhost:1' }, scripts = { %q } } }"):format(c.dir .. "/node.lua"))
         output("config", "check", "--file", c.dir .. "/scripts.lua")

@@ -39,7 +39,7 @@ describe("a list", function()
         must("add-event", "fair", '{"areas":[{"name":"FLOOR","capacity":50}]}', "--attributes",
             '{"start":"2080-06-22T00:00Z","genre":"folk"}')
         cluster.write(dir .. "/sales.lua", SALES:format(REFUNDS))
-        must("run", "sales.lua")
+        must("run", "--yes", "sales.lua")
     end)
     teardown(shared.close)
     after_each(function() t = t and t:close() end)

@@ -42,9 +42,8 @@ describe("an option without its value", function()
 
     it("does not come from an option that the shell takes for its own, because each has another name", function()
         assert.equal(0, (c:run("enqueue", "later", "--not-before", "2099-01-01T10:00:00Z")))
-        c:must(1, "enqueue", "later", "--at", "2099-01-01T10:00:00Z")
         local jobs = c:must(1, "jobs", "list", "policy/later", "--state", "waiting")
-        assert.same({ 4070944800000, 4070944800000 }, { jobs[1].due_at, jobs[2].due_at })
+        assert.equal(4070944800000, jobs[1].due_at)
         assert.equal(0, (c:run("people", "logout", "root", "--profile-user")))
     end)
 

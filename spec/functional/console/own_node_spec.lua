@@ -81,7 +81,7 @@ describe("a command about one node", function()
             end
         end
         assert.is_true(tried.drain and tried.reload and tried.doctor and tried["backup-verify"])
-        assert.matches("^NOTREADY .*about one node", (joined("console", "-c", "drain")))
+        assert.matches("^NOTREADY .*about one node", (joined("console", "-c", "drain --yes")))
         assert.is_false(is_drained(1))
         assert.equal(0, select(2, joined("set", "greeting", "hello")))
         assert.equal(0, select(2, joined("status", "--cluster")))

@@ -94,7 +94,8 @@ describe("the console", function()
 
     it("offers only the rest of a block after a failure", function()
         open()
-        paste("n = (n or 0) + 1\nx = 1\nassert(ready)\nset b $n", "lines 1 to 2 have run")
+        paste("n, ready = 0, false; print(7 * 7)", "\n49\n")
+        paste("n = n + 1\nx = 1\nassert(ready)\nset b $n", "lines 1 to 2 have run")
         paste("ready = true; print(6 * 7)", "\n42\n")
         t:press("C-p", "C-p", "Enter")
         assert.equal(1, process.wait_for("the rest runs", 20, function() return value "b" end))
@@ -107,8 +108,9 @@ describe("the console", function()
             assert.same({ 2, true }, { status, err:find "long dash" ~= nil }, err)
         end
         assert.equal(2, (c:run("set", "a", "\u{2014}dry-run")))
-        local _, _, err = pipe(("set a \u{2014}dry-run\nrun %s/w.lua \u{2014}dry-run\n"):format(dir))
-        assert.equal(2, select(2, err:gsub("long dash", "")), err)
+        for _, line in ipairs { "set a", ("run %s/w.lua"):format(dir) } do
+            assert.matches("long dash", (select(3, pipe(line .. " \u{2014}dry-run\n"))))
+        end
         assert.is_nil(value "a")
         assert.matches("\u{2014}dry%-run", (select(2, pipe "= usher.call('help', 'set') and '\u{2014}dry-run'\n")))
         assert.equal(0, (c:run("add-event", "--", "\u{2014}dry-run", "A 1-2")))
@@ -122,7 +124,7 @@ describe("the console", function()
 
     it("runs nothing when a search has no match", function()
         open()
-        paste("n = (n or 0) + 1; print(n + 40)", "\n41\n")
+        paste("n = (rawget(_ENV, 'n') or 0) + 1; print(n + 40)", "\n41\n")
         t:press "C-r"
         t:type "n + 4zz"
         t:wait "no match"

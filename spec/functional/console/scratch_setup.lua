@@ -2,6 +2,7 @@
 local assert = require "luassert"
 local cluster = require "spec.support.cluster"
 local process = require "spec.support.process"
+local terminal = require "spec.support.terminal"
 local uv = require "luv"
 
 local usher = cluster.usher:sub(1, 1) == "/" and cluster.usher or uv.cwd() .. "/" .. cluster.usher
@@ -36,6 +37,30 @@ end
 --- Returns the output and the errors of these lines, in a scratch copy.
 local function scratch(lines) return run({ "console", "-w", "json" }, "scratch\n" .. lines .. "\n") end
 
+--- Types the lines into a console, where an error does not end the input. Returns the output and the errors.
+local function typed(lines)
+    local out, err = dir .. "/typed.out", dir .. "/typed.err"
+    cluster.write(out, "")
+    local t = terminal.start({ "sh", "-c", 'cd "$1" && exec "$0" console -w json >typed.out 2>typed.err', usher, dir },
+        { dir = dir, width = 400, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir } })
+    local _ <close> = setmetatable({}, { __close = function() t:close() end })
+    local seen = 0
+    local function await_prompt()
+        seen = process.wait_for("the next prompt", 20, function()
+            local text = read(out)
+            return text:find("\n[^\n]*> *$", seen + 1) and #text
+        end)
+    end
+    await_prompt()
+    for line in lines:gmatch "%S[^\n]*" do
+        t:line(" " .. line) -- The space keeps it out of the history, and avoids the notes about that.
+        await_prompt()
+    end
+    return read(out):gsub("[^\n]*@default> [^\n]*\n?", ""):gsub("[^\n]*%.%.%.> [^\n]*\n", ""), read(err)
+end
+
+local function typed_scratch(lines) return typed("scratch\n" .. lines) end
+
 local function deploy(text) must("deploy-policy", "--", text) end
 
 local function open()
@@ -56,5 +81,5 @@ end
 
 return {
     usher = usher, has = has, lacks = lacks, read = read, run = run, must = must, scratch = scratch, deploy = deploy,
-    open = open, close = close,
+    typed = typed, typed_scratch = typed_scratch, open = open, close = close,
 }

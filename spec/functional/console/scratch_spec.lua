@@ -26,7 +26,7 @@ describe("a scratch copy", function()
 
     it("has the snapshot and the log, and changes nothing in the cluster", function()
         local before = must("seats", "gala", "--linearizable", "-w", "json")
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             seats gala
             book gala ann A1
             usher.book { "gala", "bob", "A2" }.status
@@ -46,7 +46,7 @@ describe("a scratch copy", function()
 
     it("calls off an event in the copy only", function()
         local out, err = scratch [[
-            cancel-event gala
+            cancel-event gala --yes
             print("after", usher.event("gala").counts.booked)
             undo
             print("again", usher.cancel_event("gala").cancelled)]]
@@ -73,7 +73,7 @@ describe("a scratch copy", function()
     end)
 
     it("applies and replaces a rule, a price, a hook and a command at once", function()
-        local out, err = scratch(WITH_ADULT:format "" .. [[
+        local out, err = shared.typed_scratch(WITH_ADULT:format "" .. [[
 
             book gala ann A1=child
             rules.max_per_customer(1)
@@ -92,7 +92,7 @@ describe("a scratch copy", function()
             command { name = "last", run = function(tx) return "v2:" .. tx:get "last" end }
             last]])
         has(out, "replaced the rule max_per_customer", '"price":1400', '"v1:900"', '"v2:900"')
-        assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nline 3 [^\n]*\nLIMIT [^\n]*\nline 5 [^\n]*\n$", err)
+        assert.truthy(err:find "^DENIED [^\n]*with%-adult[^\n]*\nLIMIT [^\n]*\n$", err)
     end)
 
     it("warns once about a likely mistake in a definition", function()
@@ -104,7 +104,7 @@ describe("a scratch copy", function()
     end)
 
     it("keeps its policy if a definition is wrong", function()
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             rule { name = "x", chek = 1 }
             rule { check = function() return true end }
             policy { hold_ttl = "soon" }
@@ -124,7 +124,7 @@ describe("a scratch copy", function()
             for _, one in ipairs { closed, rules.max_per_customer(1) } do list[#list + 1] = one end
             local hooks = { booked = function() end }
             return policy { rules = list, hooks = hooks }]]
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             local function is_open(ask) return ask.customer ~= "bob" end
             rule { name = "closed", check = function(_, ask) return is_open(ask) or deny "not bob" end }
             rule { name = "row-a", seat = function(_, _, seat) return seat.label:find "^A" ~= nil end }
@@ -142,7 +142,7 @@ describe("a scratch copy", function()
 
     it("defines, lists, removes and saves wrappers", function()
         deploy "return policy {}"
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             policy { wrappers = { cancel = function() deny "no way back" end } }
             policy { wrappers = { give = { options = { { "gift", "bool" } }, run = function(_, req, proceed)
                 return proceed(req), { gift = req.gift } end } } }
@@ -164,7 +164,7 @@ describe("a scratch copy", function()
     it("updates the folder that it has written, and keeps the edits that were made there", function()
         deploy 'return policy {\n    name = "house",\n\n    hold_ttl = "5m",\n\n    hold_max = "1h",\n}\n'
         local path = dir .. "/kept/policy.lua"
-        has(scratch "book gala bob A3\nsave kept\nbook gala bob A4\nsave kept",
+        has(shared.typed_scratch "book gala bob A3\nsave kept\nbook gala bob A4\nsave kept",
             "Updated kept, and wrote policy_spec.lua.")
         has(read(dir .. "/kept/policy_spec.lua"), "A3", "A4")
         cluster.write(path, (read(path):gsub('"house"', '"our house"'):gsub("\n", "\r\n")))
@@ -234,7 +234,7 @@ describe("a scratch copy", function()
     it("leaves its names to the user's commands and variables", function()
         deploy 'return policy { commands = { command { name = "undo", run = function() return "mine" end } } }'
         has((scratch "book gala ann A1\nundo\nusher:undo"), '"mine"', "undone: book")
-        has((run({ "console" }, "scratch = 41\nscratch\nfunction save(x) return x .. '!' end\nsave 'it'")), "41", "it!")
+        has((shared.typed("scratch = 41\nscratch\nfunction save(x) return x .. '!' end\nsave 'it'")), "41", "it!")
         deploy 'return policy { commands = { command { name = "scratch", run = function() return "own" end } } }'
         local out = run({ "console" }, "scratch\nusher:scratch")
         assert.truthy(out:find "^own\nThis is a private copy", out)
@@ -242,7 +242,7 @@ describe("a scratch copy", function()
 
     it("saves the statements of an ordinary console as a script", function()
         cluster.write(dir .. "/value.json", "7")
-        local out = run({ "console" }, [[
+        local out = shared.typed [[
             best gala erin 2
             confirm $_.id
             kept = _
@@ -253,10 +253,10 @@ describe("a scratch copy", function()
                 print("seat " .. seat.seat)
             end
             cancel $kept
-            save steps.lua]])
+            save steps.lua]]
         has(out, "Wrote 6 statements")
         cluster.write(dir .. "/value.json", "8")
-        has(must("run", "steps.lua", "@value.json"), "seat ", "cancelled")
+        has(must("run", "--yes", "steps.lua", "@value.json"), "seat ", "cancelled")
         has(must("get", "number", "-w", "json", "--linearizable"), '"value":8')
         assert.equal(2, select(2, must("orders", "--customer", "erin", "--status", "cancelled"):gsub("erin", "")))
     end)

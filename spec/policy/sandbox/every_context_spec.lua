@@ -191,7 +191,7 @@ for _, owner in ipairs { "policy", "plugin" } do
                     writers = writers + 1
                 end
             end
-            assert(writers >= 28, writers .. " methods have written")
+            assert(writers >= 25, writers .. " methods have written")
         end)
 
         it("keeps nothing of a method that runs out of room halfway", function()

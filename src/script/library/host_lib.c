@@ -427,15 +427,6 @@ static int host_progress(lua_State *L)
     return 0;
 }
 
-/* Implements host.feature_level(), which is 0 in a VM that has no store. */
-static int host_feature_level(lua_State *L)
-{
-    const struct scripts *s = script_vm(L)->scripts;
-    const struct store *store = s->cluster != NULL ? cluster_store(s->cluster) : s->store;
-    lua_pushinteger(L, store != NULL ? store_feature_level(store) : 0);
-    return 1;
-}
-
 /* Implements host.applied(), which returns the index of this node's last committed entry. */
 static int host_applied(lua_State *L)
 {
@@ -662,7 +653,6 @@ int script_push_host(lua_State *L)
         { "token", host_token },
         { "enter_run", host_enter_run },
         { "progress", host_progress },
-        { "feature_level", host_feature_level },
         { "applied", host_applied },
         { "orders_in_log", host_orders_in_log },
         { "log", host_log },

@@ -222,11 +222,10 @@ static int describe_error(lua_State *L)
 }
 
 /* Adds a hint if the script called a command as a global function, such as `hold(1)`. The
- * function's name is parsed from `raised`, the Lua interpreter's error text, because Lua reports
- * the name nowhere else. */
+ * name is parsed from `raised`, the text of the error (lua/node/scripts/globals.lua). */
 static void hint_at_command(const struct scripts *s, const char *raised, struct error *e)
 {
-    static const char prefix[] = "attempt to call a nil value (global '";
+    static const char prefix[] = "there is no global '";
     char command_name[64] = "", lua_name[64] = "";
     const char *at = strstr(raised, prefix);
     if (at == NULL || sscanf(at + sizeof prefix - 1, "%63[A-Za-z0-9_]", command_name) != 1) {

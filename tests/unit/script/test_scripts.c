@@ -169,9 +169,9 @@ static void test_reports_output_and_status(void **state)
     run_script(w, "x = 1 print('one', x) return { 2 }");
     assert_int_equal(w->status, 0);
     assert_true(printed(&w->out, "one\t1\n[2]"));
-    run_script(w, "print(x) exit(7)");
+    run_script(w, "print((pcall(function() return x end))) exit(7)");
     assert_int_equal(w->status, 7);
-    assert_true(printed(&w->out, "nil\n"));
+    assert_true(printed(&w->out, "false\n"));
     run_script(w, "local function f() error('no') end f()");
     assert_int_equal(w->status, 1);
     assert_string_equal(w->error.message, "test.lua:1: no");

@@ -126,7 +126,7 @@ return {
         errors = {
             BADARG = "A new person gets no rights, both kinds of rights are given, or a value is invalid.",
             NOPERM = "A manager invites a person without a staff role.",
-            CONFLICT = "The address is taken, the name is taken with `--new`, or an upgrade is unfinished.",
+            CONFLICT = "The address is taken, or the name is taken with `--new`.",
             LIMIT = "There are already 1,000 people.",
         },
         run = invite,

@@ -28,7 +28,7 @@ describe("a scratch copy", function()
     end)
 
     it("runs a statement with tx as one transaction, which shares plain variables", function()
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             who = "zoe"
             made = tx:hold { customer = who, seats = { tx:event "gala":seat "A1" } }
             "status " .. tx:order(made.id).status
@@ -43,7 +43,7 @@ describe("a scratch copy", function()
     end)
 
     it("acts as a guest or a role, lets time pass, shows the changes and undoes them", function()
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             rules.max_per_customer(1, { exempt = { "box-office" } })
             as guest ann
             hold gala ann A1
@@ -66,8 +66,7 @@ describe("a scratch copy", function()
             undo
             changes
             undo]]
-        assert.matches("^NOPERM `orders`.*\nNOPERM .*\nBADARG `nobody`.*\nNOTFOUND there is nothing to undo\n"
-            .. "line 23 has failed\n$", err)
+        assert.matches("^NOPERM `orders`.*\nNOPERM .*\nBADARG `nobody`.*\nNOTFOUND there is nothing to undo\n$", err)
         local first, second = out:match "^(.*)AFTER(.*)$"
         has(first, "1 hold expired", "new, expired ann gala:A1", "new, booked bob gala:B1 gala:B2",
             'key colour: new, "red"', "3 booked, 0 blocked -> open, 31 free",
@@ -113,7 +112,7 @@ return policy {
     rulesets = { gala = { rules = { shut } } },
 }
 ]]
-        local out, err = scratch [[
+        local out, err = shared.typed_scratch [[
             command { name = "cancel", run = function() return "mine" end }
             definitions
             definitions booked
@@ -133,8 +132,8 @@ return policy {
         has(out, '{"kind":"rule","name":"shut","owner":"rulesets.gala"}', '"name":"blocklist/listed"',
             '-- policy.lua:6\nlocal function count(tx) tx:set("n", 1) end\n', "\nrules.max_per_customer(1)\n",
             '-- blocklist/plugin.lua:', 'name = "listed"', '"status":"cancelled"')
-        assert.matches("\nBADARG shut is a rule of policy, and a rule of rulesets.gala.*\nBADARG cancel is a hook.*"
-            .. "\nCONFLICT blocklist/listed belongs to the plugin[^\n]*\nline 9 has failed\n$", err)
+        assert.matches("BADARG shut is a rule of policy, and a rule of rulesets.gala.*\nBADARG cancel is a hook.*"
+            .. "\nCONFLICT blocklist/listed belongs to the plugin[^\n]*\n$", err)
         local text = read(dir .. "/trimmed/policy.lua")
         has(text, "    hooks = {\n        booked = count,\n    },\n")
         lacks(text, "shut", "Nobody", "mine")
@@ -153,7 +152,7 @@ return policy {
         deploy "-- Our house.\nreturn policy { codes = {}, price = function() return 2000 end }\n"
         must("set-code", "PRIVATE77", "voucher", "--percent", "25")
         local order = must("orders", "--customer", "maria.lopez", "-w", "json"):match '"order":"(%w+)"'
-        local out, err = scratch(([[
+        local out, err = shared.typed_scratch(([[
             book gala li.wei A1 A2
             rules.max_per_customer(2)
             book gala maria.lopez C7

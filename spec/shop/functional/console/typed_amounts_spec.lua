@@ -115,8 +115,7 @@ describe("an amount", function()
         end
         assert.same({}, wrong)
         assert.is_true(#lines >= 3 * 30)
-        local err = select(3, piped(table.concat(lines, "\n")))
-        assert.equal(#lines, select(2, err:gsub("got 1234%f[%D]", "")), err)
+        for _, line in ipairs(lines) do assert.matches("got 1234%f[%D]", (select(3, piped(line)))) end
     end)
 
     it("is declared as one wherever the help speaks of minor units", function()

@@ -89,7 +89,7 @@ describe("the parser", function()
     end)
 
     it("passes on what is meant for a script, for busted or for the cluster", function()
-        assert.same({ "a.lua", "--x", "--yes", "--at" }, read("run a.lua --x --yes -w json -- --at").args)
+        assert.same({ "a.lua", "--x", "--at" }, read("run a.lua --x --yes -w json -- --at").args)
         assert.same({ "p", "-o", "TAP" }, read("policy test p -o TAP --seed 3").args)
         assert.same({ "book", "1", "--as", "--", "-a" }, read("policy debug book 1 --as -- -a").args)
         assert.same({ "--author=--yes", "--dry-run" }, read("policy deploy --yes p --author=--yes --dry_run").sent)
