@@ -312,7 +312,9 @@ static bool run_one_batch(struct service *s)
     b.stop_ns = s->env->ops->mono_ns(s->env) + BATCH_TIME_NS;
     /* The stage_*() calls only measure where the time goes. */
     enum stage previous_stage = stage_enter(STAGE_POLICY);
-    batch_fill(s, &b);
+    if (!active_policy_is_pending(s)) { /* Requests wait for code that housekeeping has stored. */
+        batch_fill(s, &b);
+    }
     (void)stage_enter(STAGE_ENCODE);
     close_batch(s, &b);
     stage_leave(previous_stage);

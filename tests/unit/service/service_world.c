@@ -343,6 +343,15 @@ struct world *start_three_nodes(uint64_t seed)
     return w;
 }
 
+struct world *found_with_policy(uint64_t seed, struct span bundle)
+{
+    live_before = mem_test_live();
+    struct world *w = world_new(seed, 3);
+    w->first_policy = bundle;
+    world_start(w);
+    return w;
+}
+
 void end_test(struct world *w, struct ask *asks, size_t n)
 {
     for (size_t i = 0; i < n; i++) {

@@ -96,5 +96,7 @@ long long json_number(const struct ask *a, const char *name);
 
 struct world *start_three_nodes(uint64_t seed);
 void end_test(struct world *w, struct ask *asks, size_t n);
+/* Starts three nodes whose profile has this policy, and does not wait for their cluster. */
+struct world *found_with_policy(uint64_t seed, struct span bundle);
 
 #endif

@@ -1,6 +1,7 @@
 /* Labels: slow */
-/* Tests that a client's pipelined writes run in order, although they must be sent again. Each test
- * cancels a booking and then books its seat, which fails in the opposite order. */
+/* Tests that a client's pipelined writes run in order, although they must be sent again. Each such
+ * test cancels a booking and then books its seat, which fails in the opposite order. The last test
+ * orders a write after the cluster's first policy. */
 #include "unit/service/service_world.h"
 
 enum { BOOKING, CANCEL, BOOK, ASKS };
@@ -102,12 +103,33 @@ static void test_undone_before_queued(void **state)
     end(&s);
 }
 
+static void test_first_write_follows_the_first_policy(void **state)
+{
+    (void)state;
+    struct buf bundle = BUF_INIT;
+    struct ask asks[3];
+    policy_bundle_begin(&bundle);
+    policy_bundle_add(&bundle, span_of("policy.lua"),
+                      span_of("return policy { rulesets = { paid = {} } }"));
+    struct world *w = found_with_policy(4, buf_span(&bundle));
+    for (int i = 0; i < 3; i++) { /* One of them waits at the first leader. */
+        ask(&asks[i], &w->nodes[i], "add-event %d [{\"row\":\"A\",\"seats\":1}] --rules paid", i);
+    }
+    for (int i = 0; i < 3; i++) {
+        ask_wait(&asks[i]);
+        assert_int_equal(asks[i].code, 0);
+    }
+    end_test(w, asks, 3);
+    buf_free(&bundle);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_new_leader),
         cmocka_unit_test(test_new_connection),
         cmocka_unit_test(test_undone_before_queued),
+        cmocka_unit_test(test_first_write_follows_the_first_policy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
