@@ -271,7 +271,7 @@ describe("usher apply", function()
 
     it("works on the folder in a scratch copy, and saves without its libraries", function()
         edit("common/money.lua", "100", "1000")
-        local out = run(0, "staging", "console", "--stop-on-error", "-c", "scratch " .. folder, "-c",
+        local out = run(0, "staging", "console", "-c", "scratch " .. folder, "-c",
             "rules.max_per_customer(9)", "-c", "apply", "-c", "scratch", "-c", "book trip cy A199", "-c", "save")
         assert.matches("202000", (out:gsub("[.,]", "")))
         assert.equal(" M common/money.lua M policy/policy.lua?? policy/policy_spec.lua", git("status", "--porcelain"))
@@ -284,7 +284,7 @@ describe("usher apply", function()
         files.write(site .. "/policy.lua", (POLICY:gsub('require "money"', "{ cents = math.abs }")))
         files.write(site .. "/installation.lua",
             'return { policy = { source = "policy.lua", settings = { fare = 77 } } }')
-        run(0, "staging", "console", "--stop-on-error", "-c", "scratch " .. site, "-c", "book trip cy A199",
+        run(0, "staging", "console", "-c", "scratch " .. site, "-c", "book trip cy A199",
             "-c", "save")
         assert.matches("fare = 77.*price = 77", files.read(site .. "/policy_spec.lua"))
         run(0, "staging", "apply", site, "--dry-run")

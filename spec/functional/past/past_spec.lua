@@ -142,7 +142,7 @@ describe("the past, with an archive,", function()
         local time = os.date("!%Y-%m-%dT%H:%M:%S", booking.time // 1000) .. (".%03dZ"):format(booking.time % 1000)
         for _, moment in ipairs { whole(booking.index), time } do
             has(console(("scratch --at %s\ncompare\nprint('price', usher.book { '1', 'x', 'A11' }.price)\n"
-                .. "book 1 y A10\ntimeline key cancellations"):format(moment)), "with policy 1", "price\t1500",
+                .. "timeline key cancellations\nbook 1 y A10"):format(moment)), "with policy 1", "price\t1500",
                 "TAKEN", "version 2 replaced version 1", "of dan: cancelled 1:A10, was booked", "cancel " .. order)
         end
         has(console(("scratch --at %s\ncompare"):format(applied())), "No difference.")
@@ -169,7 +169,7 @@ describe("the past, with an archive,", function()
     it("lists each change of a long run once, over several pages", function()
         local run = run_script("count.lua", [[local writes = {}
             for i = 1, 1100 do writes[i] = { "set", "it's counted", i } end
-            require("usher.script").batch(writes)]])
+            assert(#require("usher.script").batch(writes) == 0)]])
         local rows = timeline("key", "it's counted")
         assert.equal(1101, #rows)
         for i = 2, #rows do assert.equal(i - 1, rows[i].after.value) end
@@ -180,7 +180,7 @@ describe("the past, with an archive,", function()
     it("does not replay the history for each page, and still shows later erasures and writes", function()
         run_script("draw.lua", [[local writes = {}
             for i = 1, 400 do writes[i] = { "set", "winner", "ticket " .. i } end
-            require("usher.script").batch(writes)]])
+            assert(#require("usher.script").batch(writes) == 0)]])
         empty_the_window()
         local io_file = ("/proc/%d/io"):format(c.nodes[1].process.pid)
         local function bytes_read() return tonumber(files.read(io_file):match "rchar: (%d+)") end
@@ -217,8 +217,11 @@ describe("the past, with an archive,", function()
         send("forget", "zora")
         send("forget-email", "--email", "vex@example.org")
         empty_the_window()
-        local text = console(("scratch --at %s\nundo\nset output json\norders\norder %s\nget winner\nget news\ncompare")
-            :format(before, kept))
+        has(console(("scratch --at %s\nundo"):format(before)), "there is nothing to undo")
+        local text = console(("scratch --at %s\nset output json\norders\norder %s\ncompare"):format(before, kept))
+        for _, key in ipairs { "winner", "news" } do
+            text = text .. console(("scratch --at %s\nset output json\nget %s"):format(before, key))
+        end
         has(text, mailed, "given to heir")
         for _, words in ipairs { { "order", kept }, { "order", given }, { "seat", "1", "B12" }, { "key", "winner" },
             { "key", "news" }, { "key", "winner", "--limit", "1" }, { "order", mailed, "--limit", "1" } } do
