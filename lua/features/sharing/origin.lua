@@ -12,8 +12,7 @@ M.COMMIT_OPTION = { "commit", "string", means = "text", meta = "HASH",
 
 --- Rejects the request if these options are invalid.
 ---@param req { origin?: string, commit?: string }
-function M.check(req, second)
-    req = second or req
+function M.check(req)
     local origin, commit = req.origin, req.commit
     if origin and (origin == "" or #origin > ORIGIN_BYTES_MAX or origin:find "%c" or not utf8.len(origin)) then
         deny { code = "BADARG", message = ("--origin must be one line of up to %d bytes"):format(ORIGIN_BYTES_MAX) }
