@@ -71,7 +71,7 @@ function M.new(copy)
         return assert(load(assert(source(file)), "@" .. file .. ".lua", "t", environment))(...)
     end
     function environment.require(module)
-        if loaded[module] == nil then loaded[module] = run_module(module) end
+        if loaded[module] == nil then loaded[module] = run_module(module) or true end
         return loaded[module]
     end
     self.runtime = run_module("node.scripts.runtime", host_of(self))
