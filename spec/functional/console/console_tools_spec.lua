@@ -81,10 +81,10 @@ describe("the console's Lua tools", function()
 
     it("passes Lua values to commands", function()
         run 'wanted = { "A1", "A2" }'
+        assert.matches("BADARG `%$wanted.ordr` is nil", run "cancel $wanted.ordr")
         assert.matches("customer +guest%-7\nseats +A1 A2", run 'hold gala $("guest-" .. 7) $wanted')
         assert.matches("status +booked", run "confirm $_.order")
         assert.matches("BADARG .*no field 'ordr'", run "cancel $_.ordr")
-        assert.matches("BADARG `%$wanted.ordr` is nil", run "cancel $wanted.ordr")
         assert.matches("status +cancelled", run "cancel $_")
         run "set list $wanted"
         assert.matches("value +A1 A2", run "get list")

@@ -167,12 +167,17 @@ describe("help", function()
         for _, item in ipairs((annotations.parse(files.read "lua/node/scripts/script_types.lua"))) do
             names[#names + 1] = item.kind == "function" and not item.name:find ":" and item.name .. "()" or nil
         end
-        local client, node = { 'local script = require "usher.script"' }, {}
+        local client, node, commands = { 'local script = require "usher.script"' }, {}, {}
         for _, example in ipairs(examples(names)) do
             local word = example.code:match "%a+"
-            local list = (word == "on" or word == "every" or word == "check" or word == "return") and node or client
-            list[#list + 1] = ("do local function run() %s end run() end"):format(example.code)
+            local list = (word == "on" or word == "every" or word == "check") and node or client
+            if word == "return" then
+                table.insert(commands, example.code:match "return (.*)")
+            else
+                table.insert(list, ("do local function run() %s end run() end"):format(example.code))
+            end
         end
+        table.insert(node, ("return { %s }"):format(table.concat(commands, ", ")))
         cluster.write(c.dir .. "/client.lua", table.concat(client, "\n"))
         cluster.write(c.dir .. "/node.lua", table.concat(node, "\n"))
         -- The profile has no `outgoing` and no relay, so `http` and `mail` send nothing.

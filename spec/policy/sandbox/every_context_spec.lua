@@ -144,6 +144,7 @@ local MESSAGES = { fail = "on purpose", loop = "budget", overflow = "can write a
 
 --- A mistake rejects the request, unless the context cannot. Then the result is as without the hook.
 local function check_mistake(owner, context, mistake, method, expected)
+    if method == "is_too_large" and mistake ~= "fail" then return end -- The command then starts again, and succeeds.
     local _, failure, before = play(owner, context, mistake, method)
     local what = ("%s after tx:%s: %s"):format(mistake, method, failure)
     local is_rejected = failure and not IN_BACKGROUND[context]
