@@ -100,7 +100,7 @@ static void check_json(struct span text, struct buf *b)
         event_time_read(text, "Europe/Berlin", &(struct event_time){ 0 });
     }
     buf_clear(b);
-    (void)order_note_parse(text, false, b);
+    (void)order_note_parse(text, b);
     ASSERT(order_fields_valid(buf_span(b), false));
 }
 
