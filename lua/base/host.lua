@@ -57,7 +57,7 @@ function M.require(module)
     if loaded[name] == nil then
         local chunk = compile(name)
         if not chunk then return (require(module)) end
-        loaded[name] = chunk()
+        loaded[name] = chunk() or true -- A module that returns nothing must not run again.
     end
     return loaded[name]
 end
