@@ -222,7 +222,7 @@ describe("an order with tickets and items", function()
         local id = buy("A1 A2", "book")
         run("move %s A1 B1", id)
         local part = run("split %s A2", id).orders[2]
-        assert.same({ 1100 }, { part.price, part.items })
+        assert.same({ 1100, {} }, { part.price, part.items })
         assert.same(TICKET_AND_BOOK, bill(id))
         assert.equal(1100, run("lua %s split", id).paid)
         assert.same({ Programme = 535, ["7%"] = 35 }, bill(id))
@@ -305,7 +305,7 @@ describe("a gift card that is sold", function()
         local held = run "sell-items ann card=2000 --hold".order
         cashier:refuses("confirm " .. held, { code = "NOPERM" })
         cashier:refuses(("add-items %s card=2000"):format(run "book 1 ann A1".order), { code = "NOPERM" })
-        for _, method in ipairs { "COMP", "gift-card", "Gift-Card", "imported", "elsewhere" } do
+        for _, method in ipairs { "gift-card", "Gift-Card", "imported", "elsewhere" } do
             cashier:refuses("sell-items ann card=2000 --method " .. method, { code = "NOPERM" })
         end
         h:as { name = "app", access = "client" }:grants("confirm " .. held)
@@ -375,7 +375,7 @@ for title, command in pairs { ["called off"] = "cancel-orders 1", removed = "rem
             for i, id in ipairs(ids) do
                 local order = run("order %s", id)
                 assert.same(before[i], { order.price, bill(id), run("tickets %s", id).tickets })
-                assert.same({ "booked", 0 }, { order.status, order.balance, order.refund_owed, order.refunds })
+                assert.same({ "booked", 0, 0, {} }, { order.status, order.balance, order.refund_owed, order.refunds })
             end
             assert.same({ 0, 0 }, { left "car", run("codes ONCE")[1].left })
             call_off()

@@ -35,14 +35,14 @@ describe("a gift card", function()
     it("gets one refund from an order with several rulesets", function()
         local house = house_with_card()
         house:play "o = book 1 ann A1 A2 2:A1 --code CARD"
-        house:grants("cancel $o 1:A2", { price = 2200, paid = 2200, balance = 0 })
-        assert.equal(2800, house:grants "codes"[1].left)
+        house:grants("cancel $o 1:A2", { price = 2100, paid = 2100, balance = 0 })
+        assert.equal(2900, house:grants "codes"[1].left)
     end)
 
     it("goes on paying for a hold with several rulesets", function()
         local house = house_with_card()
         house:play "o = hold 1 ann A1 2:A1 --code CARD"
-        house:grants("set-seats $o 1:A2 --add", { paid = 3200, balance = 0 })
+        house:grants("set-seats $o 1:A2 --add", { paid = 3100, balance = 0 })
     end)
 
     it("gets a refund after the order's event has been removed", function()

@@ -386,7 +386,7 @@ describe("a refund", function()
         house:install { ["plugin.lua"] = [[return plugin { name = "bank", needs = { tx = { "refund" } },
             jobs = { back = function(_, job) assert(usher.bank_return { job.data.order }) end },
             hooks = { cancel = function(tx, order)
-                for i = 1, 2 do tx:enqueue("back", { order = order.id }, { delay = i * 5000 }) end
+                for i = 1, 2 do tx:enqueue("back", { order = order.id }, { delay = i * 5 .. "s" }) end
             end },
             commands = { command { name = "bank-return", args = { { "order", "order" } },
                 run = function(tx, req) return (tx:refund(req.order, { amount = 1000 })) end } } }]] }

@@ -37,7 +37,7 @@ end)
 
 local function hold(line)
     local response = ann:grants((line:gsub("ME", ANN)))
-    return response.checkout or response.order
+    return response.order or response.checkout
 end
 
 local function pay(order) return house:grants("confirm " .. order .. " --method card").order end

@@ -422,7 +422,7 @@ describe("a payment provider", function()
             payment.refunds[1].status = "failed"
             notify(payment)
             house:advance "5m"
-            assert.same({ 1 }, { #payment.refunds, order_of(order).refund_owed })
+            assert.same({ 1, 0 }, { #payment.refunds, order_of(order).refund_owed })
             assert.same({}, reconcile())
         end)
 

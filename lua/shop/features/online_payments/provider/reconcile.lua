@@ -196,7 +196,7 @@ end
 
 --- A checkout that a restore has lost can still be paid, and its webhook is ignored. So a job looks again later.
 local function start_watch(provider, ctx, from)
-    local lasts_ms = ctx.settings.slow_methods and provider.slow_for_ms or 0
+    local lasts_ms = provider.slow_for_ms and ctx.settings.slow_methods and provider.slow_for_ms or 0
     ctx:enqueue("poll", { lost_from = math.max(from, ctx.now() - 2 * DAY_MS), ends_at = ctx.now() + lasts_ms },
         { key = "lost", delay = "1h" })
 end
