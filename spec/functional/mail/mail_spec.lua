@@ -32,7 +32,7 @@ describe("mail{}", function()
     local function send(c, fields)
         cluster.write(dir .. "/send.lua", ([[local sent, message, code, hint = mail { %s }
             print(sent and "sent" or code, message, hint)]]):format(fields))
-        local _, out, err = c:run("run", dir .. "/send.lua")
+        local _, out, err = c:run("run", "--yes", dir .. "/send.lua")
         return out:match "^%w+", out .. err
     end
 
@@ -176,7 +176,7 @@ describe("mail{}", function()
                 print(sent and "sent" or code)
             end]]):format(names))
             local before, got, ports, count = #relay:output(), {}, {}, 0
-            local _, out = c:run("run", dir .. "/each.lua")
+            local _, out = c:run("run", "--yes", dir .. "/each.lua")
             for line in relay:output():sub(before + 1):gmatch "[^\n]+" do
                 local message = cjson.decode(line)
                 got[#got + 1] = table.concat(message.recipients, ","):gsub("@example.org", "")
@@ -261,7 +261,7 @@ describe("mail{}", function()
 
     it("keeps serving and can shut down while the relay does not reply", function()
         cluster.write(dir .. "/slow.lua", ("mail { %s }"):format((HELLO:gsub("ann", "slow"))))
-        local script = process.start({ cluster.usher, "run", dir .. "/slow.lua" },
+        local script = process.start({ cluster.usher, "run", "--yes", dir .. "/slow.lua" },
             { out = dir .. "/slow.out", env = { USHER_ADDR = c:addresses() } })
         process.wait_for("the message", 30, function() return relay:output():find "slow@" end)
         assert.equal(0, (c:run "health"))

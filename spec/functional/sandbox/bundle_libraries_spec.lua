@@ -48,7 +48,8 @@ describe("pure-Lua libraries", function()
         files.write(chores .. "/usher.libraries.lua", [[return { { rock = "Penlight" }, { rock = "argparse" },
             { rock = "dkjson" }, { rock = "inspect" }, { rock = "say" } }]])
         files.write(chores .. "/uses.lua", USES)
-        files.write(chores .. "/hook.lua", [[            return command { name = "in-script", summary = "Use them", run = require "uses" }]])
+        files.write(chores .. "/hook.lua",
+            [[return command { name = "in-script", summary = "Use them", run = require "uses" }]])
         c = cluster.new { n = 1, profile = ("scripts = { %q },"):format(chores .. "/hook.lua") }
     end)
     teardown(function()

@@ -139,7 +139,7 @@ describe("access control", function()
             local may_console = ORDER[user[3]] >= ORDER.operator
             status, _, err = usher(user, { "console", "-c", "whoami" })
             assert.equal(may_console and 0 or 1, status, err)
-            cluster.write(c.dir .. "/who.lua", "return usher.call('policies', '--no-such-option')")
+            cluster.write(c.dir .. "/who.lua", "return usher.call('policies', ('--no-such-%s'):format 'option')")
             status, _, err = usher(user, { "run", c.dir .. "/who.lua" })
             assert.equal(1, status)
             assert.truthy(err:find(not may_console and (user[1] and "NOPERM" or "NOAUTH") or

@@ -85,7 +85,7 @@ describe("the binary in an empty directory", function()
         finally(function() c:close() end)
         local at = { env = { USHER_ADDR = c.nodes[1].address } }
         local status, out, err, _
-        status, out, err = usher({ "run", "lua/scripts/import-cinema.lua", "@lua/scripts/cinema.json" }, at)
+        status, out, err = usher({ "run", "--yes", "lua/scripts/import-cinema.lua", "@lua/scripts/cinema.json" }, at)
         assert.equal(0, status, err)
         assert.truthy(out:find("8 charts and events added", 1, true), out)
         status, out, err = usher({ "policy", "check", "lua/policy/restaurant" }, at)
