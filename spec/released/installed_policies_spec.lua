@@ -7,11 +7,22 @@ local releases = require "spec.support.released"
 
 local release = releases.previous
 
+--- The released cases that use what the changelog has removed: a module's former name, the method `comp`, or a
+--- `refund_owed` of nil. It is the spec that uses these, and not the plugin.
+local BROKEN_CASES = {
+    ["lua/plugins/invoices"] = { 132 }, ["lua/plugins/mail"] = { 73 }, ["lua/plugins/members"] = { 97, 252, 293 },
+    ["lua/plugins/self-service"] = { 95, 184, 293 },
+}
+
 local function assert_passes(kind, folder)
     local status, out, err = process.run({ cluster.usher, kind, "test", release.tree .. "/" .. folder },
         { seconds = 300 })
-    assert.equal(0, status, out .. err)
-    assert.matches("[1-9]%d* successes / 0 failures / 0 errors", out)
+    local failed = {}
+    for line in out:gmatch " %-> %S+ @ (%d+)" do failed[#failed + 1] = tonumber(line) end
+    table.sort(failed)
+    assert.same(BROKEN_CASES[folder] or {}, failed, out .. err)
+    assert.equal(failed[1] and 1 or 0, status, out .. err)
+    assert.matches("[1-9]%d* successes", out)
 end
 
 --- Returns the names of the folders in `parent` that have a spec.

@@ -43,7 +43,7 @@ local function assert_refused(c, level)
         local status, _, err = process.run { cluster.usher, "node", "--id", tostring(i - 1), "--file", c.config,
             "--no-console" }
         assert.equal(1, status, err)
-        assert.matches(("CONFLICT.* held at %d.*%%-%%-raise%%-level"):format(level), err)
+        assert.matches(("CONFLICT.* held at %d.*version 0.9.0.*%%-%%-raise%%-level"):format(level), err)
     end
     local status, _, err = process.run { (cluster.usher:gsub("[^/]*$", "usher-embed-example", 1)), c.config }
     assert.equal(1, status, err)

@@ -1,5 +1,4 @@
---- After an upgrade, `doctor` names the shipped plugins that have changed, and its advice updates them all.
-local cluster = require "spec.support.cluster"
+--- After an upgrade, the cluster updates the shipped plugins by itself. They keep their settings and their data.
 local json = require "cjson"
 local process = require "spec.support.process"
 local recordings = require "spec.support.recordings"
@@ -7,17 +6,6 @@ local releases = require "spec.support.released"
 
 local SETTINGS = { transfer = { "holder=The Playhouse", "iban=DE02120300000000202051" }, blocklist = { "message=no" },
     mail = { "venue=The Playhouse" }, stripe = { "label=Visa" }, ["self-service"] = { "cancel_fee=200" } }
-
---- Returns the advice for each plugin that `doctor` calls outdated, after checking that all plugins load.
-local function advice_by_plugin(c)
-    local advice = {}
-    for _, row in ipairs(c:must(1, "doctor")) do
-        assert(not row.text:find "not load" and not row.text:find "failed to load", row.text)
-        local name = row.check == "plugins" and row.text:match "^(%S+) is outdated"
-        if name then advice[name] = row.advice end
-    end
-    return advice
-end
 
 local function values_of(c, name)
     local values = {}
@@ -48,55 +36,42 @@ local function install(c, names)
     return values
 end
 
---- Runs the command that `doctor` advises for the outdated plugins, first without a confirmation.
-local function follow(c, advice)
-    local argv, outdated = { cluster.usher, "--at", c:addresses() }, next(advice)
-    for word in advice[outdated]:match "`usher (.-)`":gmatch "%S+" do argv[#argv + 1] = word end
-    local status, out, err = process.run(argv)
-    assert.matches(outdated:gsub("%p", "%%%0") .. "%f[^%w-].*DENIED", err, out)
-    assert.same({ 1, advice }, { status, advice_by_plugin(c) })
-    assert.equal("DENIED", select(2, c:json(1, "plugin", "update")):match "%u+")
-    argv[#argv + 1] = "--yes"
-    status, out, err = process.run(argv, { seconds = 120 })
-    assert.equal(0, status, out .. err)
-end
-
---- Checks that `doctor` names a wrong price for exactly the installed copies that have one.
-local function check_wrong_prices(c, installed)
-    local named = {}
-    for _, row in ipairs(c:must(1, "doctor")) do
-        local name, whose = row.text:match "^(%S+) is outdated.*; until you update it, a (%a+)"
-        if name then named[name] = whose end
+local function outdated(c, plugins)
+    local names = {}
+    for name in pairs(plugins) do
+        names[#names + 1] = not c:must(1, "install-plugin", name, "--check").already and name or nil
     end
-    assert.same({ members = installed.members and "member", subscriptions = installed.subscriptions and "subscriber" },
-        named)
+    return table.concat(names, " ")
 end
 
 for _, release in ipairs(releases.since(3)) do
-    it("updates all shipped plugins of version " .. release.version .. " as `doctor` advises", function()
-        local names = releases.names_in(release, "lua/plugins")
-        local c, values = recordings.upgraded(release, "plugins", {}, function(old) return install(old, names) end)
-        finally(function() c:close() end)
-        local changed = {}
-        for _, name in ipairs(names) do
-            changed[name] = not c:must(1, "install-plugin", name, "--check").already or nil
-        end
-        assert(next(changed) or release == releases.previous)
-        local advice = process.wait_for("doctor names the changed plugins", 30, function()
-            local found = advice_by_plugin(c)
-            return (not next(changed) or found[next(changed)]) and found
+    it("the shipped plugins of version " .. release.version .. " are updated", function()
+        local c, values = recordings.upgraded(release, "plugins", { start = false }, function(old)
+            return install(old, releases.names_in(release, "lua/plugins"))
         end)
-        for _, name in ipairs(names) do assert.equal(changed[name], advice[name] and true, name) end
-        check_wrong_prices(c, release.feature_level < 7 and values or {}) -- Version 0.7.0 has corrected them.
+        finally(function() c:close() end)
+        c:start(1)
+        process.wait_for("the first sale", 60, function()
+            c:call(1, "add-event", "1", "A 1-9", "--currency", "EUR")
+            return c:call(1, "book", "1", "ann", "A1", "--request", "first")
+        end)
+        -- Only the copies of the previous release may sell on this version.
+        if release ~= releases.previous then assert.equal("", outdated(c, values)) end
+        process.wait_for("the plugins are updated", 30, function()
+            return not c:must(1, "outdated-plugins")[1], c:logs()
+        end)
+        assert.equal("", outdated(c, values))
 
-        if next(advice) then follow(c, advice) end
-        assert.same({}, c:must(1, "plugin", "update"))
-        for _, name in ipairs(names) do
+        for name, before in pairs(values) do
             local now = values_of(c, name)
-            for setting, value in pairs(values[name]) do assert.same(value, now[setting], name .. " " .. setting) end
+            for setting, value in pairs(before) do assert.same(value, now[setting], name .. " " .. setting) end
             assert.equal(name, c:must(1, "plugin-get", name, "kept").value)
         end
-        assert.same({}, advice_by_plugin(c))
+        for _, row in ipairs(c:must(1, "doctor")) do
+            for _, fault in ipairs { "outdated", "not load", "failed to load" } do
+                assert.not_matches(fault, row.text)
+            end
+        end
         if release.feature_level > 3 then return end -- Only version 0.3.0 stored the keys that are migrated.
         for name, search in pairs { ballot = { "entry", "ann" }, ["confirm-email"] = { "mailbox", "g" } } do
             local page = process.wait_for(name .. " is migrated", 30, function()

@@ -44,10 +44,12 @@ M.CALLS_FINISH = [[return plugin { name = "no-show",
 }]]
 M.CALLS_CANCEL = M.CALLS_FINISH:gsub('"finish"', '"cancel"'):gsub("tx:finish%b()", "tx:cancel(req.order)")
 
---- Deploys a policy of one file through node `i`, or else the first.
+--- The findings of a cluster whose first policy is CALLS_TAKE, beside the plugin CALLS_FINISH.
+M.DELETED_FORMS = { "plugin no-show plugin.lua:2", "plugin no-show plugin.lua:6", "policy 1 policy.lua:6" }
+
+--- Deploys a policy of one file.
 ---@param source string
----@param i? integer
-function M.deploy(c, source, i) return c:must(i or 1, "deploy-policy", json.encode { ["policy.lua"] = source }) end
+function M.deploy(c, source) return c:must(1, "deploy-policy", json.encode { ["policy.lua"] = source }) end
 
 --- Installs a plugin of one file.
 ---@param source string
