@@ -82,7 +82,7 @@ describe("the manual's guarantee", function()
     end)
 
     it("holds that `install-plugin` never rehearses (rehearsals)", function()
-        local broken = json.encode { ["plugin.lua"] = [[return plugin { name = "broken", usher = "0.7",
+        local broken = json.encode { ["plugin.lua"] = [[return plugin { name = "broken",
             rules = { rule { name = "fails", on = "take", check = function() error "broken" end } } }]] }
         finally(function() c:call(1, "plugin", "remove", "broken") end)
         assert.matches("^DENIED", select(2, c:call(1, "plugin", "install", broken, "--yes")))
@@ -135,7 +135,7 @@ describe("the manual's guarantee", function()
             assert(os.execute(("mkdir -p '%s/%s/p'"):format(dir, folder)))
             for _, name in ipairs(names) do
                 local path = ("%s/%s/p/%s"):format(dir, folder, name)
-                files.write(path, name == "plugin.lua" and 'return plugin { name = "p", usher = "0.7" }' or "return 1")
+                files.write(path, name == "plugin.lua" and 'return plugin { name = "p" }' or "return 1")
                 assert(uv.fs_utime(path, time, time))
                 assert(uv.fs_chmod(path, tonumber(time == 1 and "600" or "755", 8)))
             end
@@ -148,7 +148,7 @@ describe("the manual's guarantee", function()
 
     it("holds that the runs of a plugin's timer never overlap (script-api)", function()
         c:must(1, "install-plugin", json.encode { ["plugin.lua"] = [[local running, runs, most = 0, 0, 0
-            return plugin { name = "slow", usher = "0.7", timers = { tick = { every = "1s", run = function(ctx)
+            return plugin { name = "slow", timers = { tick = { every = "1s", run = function(ctx)
                 running = running + 1
                 most = math.max(most, running)
                 if runs == 0 then sleep "2500ms" end
@@ -163,7 +163,7 @@ describe("the manual's guarantee", function()
     end)
 
     it("holds that a scratch copy runs no job, timer, route or node command of a plugin (limits)", function()
-        c:must(1, "install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "busy", usher = "0.7",
+        c:must(1, "install-plugin", json.encode { ["plugin.lua"] = [[return plugin { name = "busy",
             commands = {
                 command { name = "arm", run = function(tx) tx:set("armed", 1) tx:enqueue("work", {}) return {} end },
                 command { name = "poke", kind = "node", run = function(ctx) ctx:set("ran/command", 1) return {} end } },
@@ -237,9 +237,9 @@ describe("the manual's guarantee", function()
     end)
 
     it("holds that a run that blocks no start is never a warning (doctor)", function()
-        files.write(dir .. "/half.lua", [[usher "0.7" require("usher.script").repeatable()
+        files.write(dir .. "/half.lua", [[require("usher.script").repeatable()
             assert(usher.block { "1", "A9" }) error "stop"]])
-        assert.matches("half.lua:2: stop", (select(3, c:run("run", dir .. "/half.lua"))))
+        assert.matches("half.lua:2: stop", (select(3, c:run("run", "--yes", dir .. "/half.lua"))))
         local _, out = c:run("doctor", "--no-ping")
         assert.matches("%f[%a]ok ", (assert(out:match "[^\n]*not finished", out)))
     end)

@@ -5,7 +5,7 @@ local test = require "usher.test"
 
 local function output_of(h, source)
     local path = os.tmpname()
-    files.write(path, 'usher "0.7" local script = require "usher.script" ' .. source)
+    files.write(path, 'local script = require "usher.script" ' .. source)
     local run = h:run_script(path, { input = "text" })
     os.remove(path)
     assert.equal(0, run.status, run.message)
@@ -59,7 +59,7 @@ describe("the manual's guarantee", function()
 
     it("holds that a plugin's line always has the plugin as its source (lua-api)", function()
         local h = test.house { rows = { "A: ." }, policy = "return policy { price = function() return 1000 end }" }
-        h:install [[return plugin { name = "p", usher = "0.7", needs = { tx = { "add_line" } }, commands = {
+        h:install [[return plugin { name = "p", needs = { tx = { "add_line" } }, commands = {
             command { name = "fee", args = { { "order", "order" } }, run = function(tx, req)
                 tx:add_line(req.order, { text = "Fee", amount = 100, source = "policy" })
                 return {}
@@ -71,7 +71,7 @@ describe("the manual's guarantee", function()
 
     it("holds that `plugin-keys` lists keys in order, also beyond a page (commands)", function()
         local h = test.house { rows = { "A: ." } }
-        h:install [[return plugin { name = "p", usher = "0.7", commands = { command { name = "fill",
+        h:install [[return plugin { name = "p", commands = { command { name = "fill",
             args = { { "from", "int" } }, run = function(tx, req)
                 for n = req.from, 1200, 4 do tx:set(("%04d"):format(1201 - n), 1) end
                 return {}
@@ -85,7 +85,7 @@ describe("the manual's guarantee", function()
 
     it("holds that `outdated-plugins` never lists your own plugin (commands)", function()
         local h = test.house { rows = { "A: ." } }
-        h:install 'return plugin { name = "mail", usher = "0.7" }'
+        h:install 'return plugin { name = "mail" }'
         assert.equal(0, #h:grants "outdated-plugins")
     end)
 

@@ -32,7 +32,7 @@ describe("the Lua API reference", function()
                 local is_copy = name == "order_copy" or name == "order_put" or name == "ledger_put"
                     or name == "ledger_copy" or name == "request_put"
                 local is_internal = is_copy or name == "personal_fields" or name:find "^job" or name:find "^plugin_"
-                    or name == "paid_since" or name == "wheelchair_spaces"
+                    or name == "paid_since" or name == "wheelchair_spaces" or name == "confirm_free"
                     or name == "first_entries" or name == "report_sums" or name == "ids" or name == "tally"
                 if not is_internal then out[name] = true end
             end

@@ -412,7 +412,7 @@ describe("the examples of subcommands", function()
             return process.run(shell("usher event 1 --linearizable", dir, address)) == 0
         end)
         run("console", "run", "plan import", "policy requests", "policy debug", "bench", "export", "sql")
-        run("language add", "apply pull", "apply new", "apply")
+        run("language add", "apply pull", "apply new", "apply", "upgrade check")
         must_run([[usher add-event old 'A 1-4' --attributes '{"start":"2020-06-01T19:00:00Z"}']], dir, address)
         run("retire", "retired")
         must_run("usher plugin install thanks --yes", dir, address)
