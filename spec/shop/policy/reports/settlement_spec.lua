@@ -264,11 +264,11 @@ describe("a guest's order", function()
             local order = h:grants("order " .. id, ann)
             return { order.fees_kept, order.refund_owed, order.refund_made }
         end
-        assert.same({}, shown())
+        assert.same({ nil, 0 }, shown())
         h:grants("cancel " .. id .. " A1")
         assert.same({ 150, 3000 }, shown())
         h:grants("refund " .. id .. " 3000")
-        assert.same({ 150, nil, 3000 }, shown())
+        assert.same({ 150, 0, 3000 }, shown())
     end)
 
     it("says what gift cards have paid, also after a split", function()

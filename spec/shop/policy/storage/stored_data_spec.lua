@@ -23,7 +23,8 @@ describe("built-in keys", function()
     end)
 
     it("are declared if C uses them", function()
-        local uses = lines_of [[grep -rhoE --include='*.[ch]' '("\\1|POLICY_INTERNAL_PREFIX ")[a-z][^"%]*' src]]
+        local uses = lines_of [[grep -rhv --include='*.[ch]' '^ */\?\* ' src |
+            grep -oE '("\\1|POLICY_INTERNAL_PREFIX ")[a-z][^"%]*']]
         assert.is_true(#uses > 20)
         for _, use in ipairs(uses) do
             local text = use:match '^"\\1(.*)' or use:match '"(.*)'
