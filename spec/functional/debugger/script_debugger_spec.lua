@@ -77,10 +77,18 @@ describe("scripts on a private copy", function()
     end)
 
     it("are limited and resumed in a scratch copy", function()
-        has(usher(1, [[scratch
-            run --max-writes 1 sell.lua 3
-            run --resume 1 --max-writes 3 sell.lua 3]], "console"), "LIMIT", "the copy has 1 write of run 1",
-            "run 1 is finished, with 3 writes")
+        local t = require("spec.support.terminal").start({ "sh", "-c", 'cd "$1" && exec "$0" console',
+            uv.fs_realpath(cluster.usher), dir },
+            { dir = dir, width = 200, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir } })
+        finally(function() t:close() end)
+        for _, step in ipairs { { "", "@default>" }, { "scratch", "private copy" },
+            { "run --max-writes 1 sell.lua 3", "the copy has 1 write of run 1" },
+            { "run --resume 1 --max-writes 3 sell.lua 3", "run 1 is finished, with 3 writes" } } do
+            t:line(step[1])
+            t:wait(step[2])
+            t:wait_last(function(last) return last:find "@default>$" end)
+        end
+        has(t:screen(), "LIMIT")
         assert.same({}, c:must(1, "runs"))
     end)
 
@@ -123,14 +131,14 @@ describe("scripts on a private copy", function()
             "seat.lua", "never"), "\n" .. 2 * #FILES["seat.lua"] .. "\n", "The script ended with status 0")
         assert.is_nil((io.open(dir .. "/never")))
         has(usher(0, "step\nprint change.seat", "script", "debug", "--on", "hold 1 bob A3", "hook.lua"), '"A3"')
-        has(usher(0, "break 10\ncontinue\nprint job.name", "script", "debug", "--on", "pass 2d", "hook.lua"), '"night"')
+        has(usher(0, "break 9\ncontinue\nprint job.name", "script", "debug", "--on", "pass 2d", "hook.lua"), '"night"')
         has(usher(2, "", "script", "debug", "hook.lua"), "--on")
     end)
 
     it("are debugged in the failing test of a spec, or in a chosen one", function()
         has(usher(0, "decision\nprint sold * 111", "script", "debug", "."), "Failing test: sells",
             "sell.lua:4 (", "333")
-        has(usher(0, "break 4\ncontinue\nprint change.customer\ncontinue", "script", "debug", "sell_spec.lua",
+        has(usher(0, "break 3\ncontinue\nprint change.customer\ncontinue", "script", "debug", "sell_spec.lua",
             "--filter", "reports"), '"bob"', "The test passed")
     end)
 

@@ -69,12 +69,13 @@ describe("the HTTP server", function()
         end
         local script = c.dir .. "/gaps.lua"
         require("spec.support.files").write(script, [[
-            local _, message, code = usher.book { event = "1", seats = { "A38", "A39" } }
+            local _, message, code = usher.book(json.decode '{"event":"1","seats":["A38","A39"]}')
             assert(code == "BADARG" and message:find "book needs customer", message)
-            assert(select(2, pcall(usher.correct_tax, { order = "1", percent = "7" })):find "needs `tax`")
+            local request = json.decode '{"order":"1","percent":"7"}' -- The check would find a literal table's gaps.
+            assert(select(2, pcall(usher.correct_tax, request)):find "needs `tax`")
             assert(#assert(usher.jobs { target = "none" }) == 0)
         ]])
-        local status, _, err = c:run("run", script)
+        local status, _, err = c:run("run", "--yes", script)
         assert.equal(0, status, err)
     end)
 
@@ -147,7 +148,7 @@ describe("the HTTP server", function()
             local one, two = assert(usher.hold { "1", "cy", { "A1", "A2" } }), assert(usher.hold { "1", "cy", "A3" })
             assert(#assert(usher.confirm { one.order, { two.order } }).orders == 2)
         ]])
-        local status, _, err = c:run("run", script)
+        local status, _, err = c:run("run", "--yes", script)
         assert.equal(0, status, err)
     end)
 end)

@@ -238,7 +238,7 @@ describe("mail{}", function()
         local plain, script = start_relay(false), assert(uv.fs_realpath(dir)) .. "/jobs.lua"
         cluster.write(script, [[on_job("send", function(job)
             local _, _, code = mail { to = job.data.name .. "@example.org", subject = "Hello", text = "Hello" }
-            assert(usher.set { job.data.name, json.encode(code or "sent") })
+            assert(usher.set { job.data.name, code or "sent" })
         end)]])
         local node = shim.new { n = 1, profile = ('scripts = { %q }, mail = { from = "a@venue.example", %s }')
             :format(script, ('relay = %q, tls = "none"'):format(plain.url)) }
