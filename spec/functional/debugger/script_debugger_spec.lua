@@ -78,7 +78,7 @@ describe("scripts on a private copy", function()
 
     it("are limited and resumed in a scratch copy", function()
         local t = require("spec.support.terminal").start({ "sh", "-c", 'cd "$1" && exec "$0" console',
-            uv.fs_realpath(cluster.usher), dir },
+            require("luv").fs_realpath(cluster.usher), dir },
             { dir = dir, width = 200, env = { USHER_ADDR = c:addresses(), XDG_STATE_HOME = dir } })
         finally(function() t:close() end)
         for _, step in ipairs { { "", "@default>" }, { "scratch", "private copy" },
