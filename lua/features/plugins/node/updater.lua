@@ -8,6 +8,7 @@ local M = { TICK_MS = 250 }
 local RETRY_MS = 60000
 
 local is_done, retry_at = false, 0
+local raised_by ---@type integer? A log index by which the level has risen.
 
 local function call(words) return usher.call(table.unpack(words)) end
 
@@ -15,7 +16,10 @@ local function call(words) return usher.call(table.unpack(words)) end
 function M.tick(node)
     if is_done or now() < retry_at then return end
     local status = node.status()
-    if status.role ~= "leader" or not capabilities.has(status, "new_code") then return end
+    local is_final = status.role == "leader" and capabilities.has(status, "new_code")
+    raised_by = is_final and (raised_by or status.last) or nil
+    -- The status shows the level before it is committed, and a read would then list no plugin.
+    if not raised_by or status.commit < raised_by then return end
     local updates = update(call)
     if not updates then return end
     is_done = true
