@@ -86,7 +86,8 @@ describe("staff roles", function()
         root("deploy-policy", json.encode { ["admission.lua"] = files["admission.lua"], ["kv.lua"] = files["kv.lua"],
             ["policy.lua"] = [[return policy { commands = { (require "admission"), (require "kv"),
                 command { name = "key", access = "admin", run = function() return true end },
-                command { name = "ticket", access = "operator", run = function() return true end },
+                command { name = "ticket", access = "operator", staff_role = "cashier",
+                    run = function() return true end },
                 command { name = "seats", access = "client", args = { { "event", "event" } },
                     run = function() return {} end } } }]] })
         process.wait_for("the follower has the policy", 20, function() return outcome("door", "ticket") == "NOPERM" end)
