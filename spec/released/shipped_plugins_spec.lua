@@ -51,10 +51,8 @@ for _, release in ipairs(releases.since(3)) do
         end)
         finally(function() c:close() end)
         c:start(1)
-        process.wait_for("the first sale", 60, function()
-            c:call(1, "add-event", "1", "A 1-9", "--currency", "EUR")
-            return c:call(1, "book", "1", "ann", "A1", "--request", "first")
-        end)
+        process.wait_for("the event", 60, function() return c:call(1, "add-event", "1", "A 1-9", "--currency=EUR") end)
+        process.wait_for("the first sale", 60, function() return c:call(1, "book", "1", "ann", "A1") end)
         -- Only the copies of the previous release may sell on this version.
         if release ~= releases.previous then assert.equal("", outdated(c, values)) end
         process.wait_for("the plugins are updated", 30, function()

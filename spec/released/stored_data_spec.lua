@@ -95,10 +95,9 @@ local function open_and_sell(release, recording)
 
     -- A cluster that has been replaced must not sell, as left_verdict_spec.lua shows.
     if HAS_FINDINGS[release.version .. "/" .. name] or name == "replaced" then return end
-    process.wait_for("a sale", 10, function()
-        c:call(1, "add-event", "upgraded", "A 1-2", "--currency", "EUR")
-        return c:call(1, "book", "upgraded", "ann", "A1", "--request", "upgraded")
-    end)
+    -- Writes are refused until the older copies of the shipped plugins are updated.
+    process.wait_for("the event", 30, function() return c:call(1, "add-event", "new", "A 1-2", "--currency=EUR") end)
+    process.wait_for("a sale", 30, function() return c:call(1, "book", "new", "ann", "A1") end)
 end
 
 for _, release in ipairs(releases) do
