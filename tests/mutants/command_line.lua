@@ -7,9 +7,9 @@ return {
         spec = "spec/functional/console/option_values_spec.lua", case = "next option of a cluster",
     },
     {
-        name = "older-job-undoes-apply", breaks = "with --require-history, an older commit is not applied",
+        name = "older-job-undoes-apply", breaks = "a checkout of an older commit is not applied",
         file = "lua/features/apply/last_apply.lua",
-        from = "(is_own or source.origin) and not o.require_history", to = "is_own or source.origin",
-        spec = "spec/functional/apply/checkouts_spec.lua", case = "says when it goes back",
+        from = "if source.origin then return", to = "if is_own or source.origin then return",
+        spec = "spec/functional/apply/checkouts_spec.lua", case = "refuses a folder that goes back",
     },
 }

@@ -16,16 +16,20 @@ local function later_change(applied)
     return archive.printable("changed after the last apply: " .. applied.changed_since)
 end
 
-local function unprotected(o, why)
-    local message = "`apply` cannot tell whether this undoes a colleague's work, because " .. why
-    if not o.require_history or o.replace then return program.note("warning: " .. message) end
-    program.fail("CONFLICT", "nothing was applied: " .. message,
-        "use a checkout with its whole history that Git can read, or add --replace")
+local function refuse(o, message, hint)
+    if o.replace or o.dry_run then return program.note(message) end
+    program.fail("CONFLICT", "nothing was applied: " .. message, hint)
 end
 
---- Says whose work the changes replace. Raises a Problem if a checkout lacks the commit that came from another one.
---- Whoever names a revision, or checks out another one in the same folder, means to go there. A repeated job of a CI
---- system looks the same, so --require-history makes no such exception.
+--- Returns why Git cannot tell whether a folder has the commit that was applied last, or nil.
+local function obstacle(checkout, commit, relation)
+    if commit then return relation == "unknown" and "this is a shallow clone" or nil end
+    local refusal = git.refusal(checkout)
+    return refusal and "Git cannot read the checkout: " .. refusal or "the files are not in a checkout of Git"
+end
+
+--- Says whose work the changes replace. Raises a Problem unless a folder is known to have the commit that was applied
+--- last. Whoever names a revision means to go there.
 ---@param o Invocation
 ---@param source Source
 ---@param commit? string The source's commit.
@@ -40,16 +44,14 @@ function M.check(o, source, commit, applied, is_own)
     if is_behind then
         local message = describe(applied) .. (", and this %s lacks that commit"):format(source.origin and "revision"
             or "checkout") .. (relation == "precedes" and ", so it goes back" or "")
-        local is_meant = o.replace or (is_own or source.origin) and not o.require_history
-        if is_meant or o.dry_run then return program.note("warning: " .. message) end
-        program.fail("CONFLICT", "nothing was applied: " .. message,
+        if source.origin then return program.note(message) end
+        return refuse(o, message,
             "pull or merge it; add --replace if it was amended, rebased or squashed, or to undo it")
     end
-    local refusal = not commit and checkout and git.refusal(checkout)
-    if refusal then return unprotected(o, "Git cannot read the checkout: " .. refusal) end
-    if relation == "unknown" then return unprotected(o, "this is a shallow clone") end
-    local is_expected = o.require_history or applied.commit and not source.origin
-    if is_expected and not (commit and checkout) then unprotected(o, "the files are not in a checkout of Git") end
+    local why = applied.commit and not source.origin and obstacle(checkout, commit, relation)
+    if not why then return end
+    refuse(o, "`apply` cannot tell whether this undoes a colleague's work, because " .. why,
+        "use a checkout with its whole history that Git can read, or add --replace")
 end
 
 --- Returns the end of an error message that says what has happened between two responses of `applied`, or "".

@@ -56,18 +56,18 @@ describe("usher apply in a checkout", function()
         assert.matches("lib.lua' is a symbolic link", apply(2, site .. "#lost"))
     end)
 
-    it("says when it goes back or has no history, and stops then with --require-history", function()
+    it("refuses a folder that goes back or has no history, and takes a named revision", function()
         describe_as "price = 600"
         shell "cd top; GIT commit -qam two; GIT tag v2"
         local other_owner = { GIT_TEST_ASSUME_DIFFERENT_OWNER = "1", GIT_CONFIG_GLOBAL = "/dev/null",
             GIT_CONFIG_NOSYSTEM = "1" }
-        assert.matches("warning: .*Git cannot read the checkout", apply_with(other_owner, 0, site, "--dry-run"))
-        apply_with(other_owner, 1, site, "--require-history")
-        apply(0, site, "--require-history")
+        assert.matches("Git cannot read the checkout", apply_with(other_owner, 0, site, "--dry-run"))
+        apply_with(other_owner, 1, site)
+        apply(0, site)
         shell "cd top; GIT checkout -q v1"
-        assert.matches("so it goes back", apply(1, site, "--require-history"))
+        assert.matches("so it goes back", apply(1, site))
         assert.equal(600, price())
-        assert.matches("warning: .*so it goes back", apply(0, site))
+        assert.matches("so it goes back", apply(0, site .. "#v1"))
     end)
 
     it("resets a dropped setting that a rollback has brought back", function()

@@ -28,8 +28,6 @@ return {
         { "no-test", "bool", help = "skip the specs, the rehearsal and the comparison" },
         compare.OPTION,
         { "replace", "bool", help = "apply even if the checkout lacks the commit that was applied last" },
-        { "require-history", "bool",
-            help = "fail unless Git shows that the files include the commit that was applied last" },
         { "force", "bool",
             help = "apply even if the rehearsal has new errors, or undoing a migration leaves changed data" },
         { "author", "string", meta = "WHO", help = "the name to record if the profile has no users" },
