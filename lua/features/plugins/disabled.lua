@@ -33,7 +33,8 @@ function M.forget_hook(record, load)
     end
 end
 
---- Adds the warnings about a plugin that has just been disabled or removed.
+--- Adds the warnings about a plugin that has just been disabled or removed. Rejects a removal that would leave data
+--- which no erasure can reach.
 ---@param warnings string[]
 ---@param tx Tx
 ---@param record table The stored plugin.
@@ -45,8 +46,10 @@ function M.add_warnings(warnings, tx, record, req)
             or "; unless you enable it again, Usher refunds them when their event starts, or when you remove it")
     end
     if is_removed and not req.purge and contains(record.manifest.hooks, "forget") and has_data(tx, record) then
-        warnings[#warnings + 1] = ("the plugin's data stays, but its hook `forget` can no longer erase people from it; "
-            .. "delete the data with `plugin remove %s --purge`"):format(record.name)
+        deny { code = "CONFLICT",
+            message = ("without the hook `forget` of the plugin %s, nobody could be erased from its data")
+                :format(record.name),
+            hint = ("keep the data with `plugin disable %s`, or delete it by adding --purge"):format(record.name) }
     end
 end
 

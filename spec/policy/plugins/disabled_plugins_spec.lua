@@ -56,9 +56,11 @@ describe("a disabled plugin with the hook `forget`", function()
         house:grants "forget ann"
     end)
 
-    it("causes a warning if it is removed without its data", function()
+    it("cannot be removed without its data", function()
         assert.is_nil(house:grants "change-plugin wishes disable".warnings)
         assert.is_nil(house:grants "change-plugin wishes remove --purge --dry-run".warnings)
-        assert.matches("--purge", house:grants "change-plugin wishes remove".warnings[1], 1, true)
+        house:refuses("change-plugin wishes remove", { code = "CONFLICT" })
+        house:grants "forget ann"
+        assert.same({ "bob" }, customers_in "wishes")
     end)
 end)
