@@ -23,7 +23,6 @@ local text = require("base.labels").catalog("tables/control_totals", {
 ---@field sums? string[] One for each currency. Without a currency's code, the position decides.
 ---@field are_required? boolean
 ---@field source? string The name that the person has given it.
----@field is_strict? boolean Whether a doubt stops the import.
 
 --- Adds up the totals that a report gives for the comparison.
 ---@param report ImportReport

@@ -185,13 +185,14 @@ function M.findings_of(reading, fields)
     }
 end
 
---- A note with a `doubt` is about something that may be right, so it does not stop a program. In a strict reading it
---- becomes a question: whether a `column` has its field, what a `cell` of a `field` means, the value of an `option`,
---- or whether the field `loser` or the `winner` counts.
+--- Turns each note with a `doubt` into a question: whether a `column` has its field, what a `cell` of a `field` means,
+--- the value of an `option`, or whether the field `loser` or the `winner` counts. A doubt that `is_advice` is no sign
+--- that anything wrong would be written, so only a strict reading asks about it.
 function M.review_doubts(reading, fields, set, is_strict)
     local notes = {}
     for _, note in ipairs(reading.notes) do
-        local doubt, label = is_strict and note.doubt or {}, note.message
+        local doubt, label = note.doubt or {}, note.message
+        if doubt.is_advice and not is_strict then doubt = {} end
         if doubt.column then
             local name, word = doubt.column.field.name, layouts.word(doubt.column)
             ask(reading, { about = "column", field = name, columns = { doubt.column.number }, message = label.en,

@@ -234,7 +234,7 @@ function M.settle(rows, fields, set, findings)
         end
         if column and SHAPES[field.type] and not (column.is_chosen or field.lenient)
             and headings.match(column.heading, field) == headings.PARTIAL then
-            findings.note("partly", { column = layouts.name(column) }, { column = column })
+            findings.note("partly", { column = layouts.name(column) }, { column = column, is_advice = true })
         end
     end
     if (fields.time_zone or {}).is_zone then apply_zones(rows, fields, findings) end

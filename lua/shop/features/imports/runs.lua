@@ -284,7 +284,7 @@ function M.importer(kind, link_for)
         apply(link, changes, is_preview)
         local report = report_on(kind, entries, changes, counts, is_preview)
         if counts.elsewhere > 0 and not set.elsewhere then
-            add_message(stated.is_strict and is_preview and report.problems or report.notes, found.left[1].line,
+            add_message(is_preview and report.problems or report.notes, found.left[1].line,
                 words.text("elsewhere_note", { event = scope_of(found.left[1].item.key) }))
         end
         if is_preview then

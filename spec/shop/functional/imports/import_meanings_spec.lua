@@ -173,7 +173,8 @@ describe("import", function()
     it("checks a statement against its balances", function()
         local file = "Date,Text,Amount,Balance\n2026-12-03,c,5.00,%s\n2026-12-02,b,-10.00,\n2026-12-01,a,40.00,140.00\n"
         assert.same({}, imports("statement", file:format "135.00").notes)
-        assert.matches("do not lead to", imports("statement", file:format "153.00").notes[1].message.en)
+        stops("do not lead to", "statement", file:format "153.00")
+        imports("statement", file:format "153.00", "balances=ignore")
     end)
 
     it("names a cell of a statement that it cannot read", function()

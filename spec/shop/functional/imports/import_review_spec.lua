@@ -159,17 +159,18 @@ describe("the review of an import", function()
         assert.same({ 2 }, c:must(1, "import", "statement", file, "--strict").questions[1].columns)
     end)
 
-    it("asks a person about a zone's abbreviation and an amount in another currency, and warns a program", function()
+    it("asks about a zone's abbreviation, and asks only a person about an amount in another currency", function()
         for _, case in ipairs {
             { "statement", "Date,Amount,Currency\n2026-01-13,-90.00 $,EUR\n2026-01-14,5.00 €,EUR\n",
-                says = "'%-90.00 %$' is not an amount in EUR", answer = "--set=signs=ignore" },
+                says = "'%-90.00 %$' is not an amount in EUR", answer = "--set=signs=ignore", is_advice = true },
             { "dates", "Production,Date,Timezone\nshow,2099-07-01 12:00,EST\n", says = "'EST' is not a time zone",
                 answer = "--value=time_zone:EST=America/New_York", means = "16:00 %(UTC%)" },
         } do
             local function read(...) return c:must(1, "import", case[1], case[2], ...) end
             local usual, strict, answered = read(), read "--strict", read("--strict", case.answer)
-            assert.same({ 0, 1, 0 }, { #usual.questions, #strict.questions, #answered.questions })
-            assert.matches(case.says, usual.notes[1].message.en)
+            assert.same({ case.is_advice and 0 or 1, 1, 0 },
+                { #usual.questions, #strict.questions, #answered.questions })
+            assert.matches(case.says, case.is_advice and usual.notes[1].message.en or usual.questions[1].label.en)
             assert.matches(case.says, strict.questions[1].label.en)
             if case.means then assert.matches(case.means, answered.consequences[1].message.en) end
         end

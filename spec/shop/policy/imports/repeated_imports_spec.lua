@@ -19,7 +19,7 @@ describe("an import that is repeated", function()
         house:refuses("ticket 41", { code = "DENIED" })
         bookings(ANN:gsub("1001,1,", "1001,2,") .. BOB)
         house:grants "ticket 41"
-        bookings(ANN .. BOB)
+        bookings(ANN .. BOB, { elsewhere = "keep" })
         house:grants "scan 41 --event 1"
     end)
 
@@ -100,9 +100,10 @@ describe("an import that is repeated", function()
 
     it("asks about a barcode that is valid at an event which the file lacks", function()
         local moved = BOB:gsub("1,A3", "2,A3")
-        assert.is_false(bookings(moved, nil, false, { is_strict = true }).written)
+        assert.is_false(bookings(moved).written)
         bookings(moved, { elsewhere = "remove" })
         says(bookings(BOB), "imported for event 2")
+        bookings(BOB, { elsewhere = "keep" })
         assert.same({ "booked", "booked" }, { house:status("A3", "1"), house:status("A3", "2") })
     end)
 

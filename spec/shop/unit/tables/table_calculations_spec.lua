@@ -93,10 +93,10 @@ describe("a status", function()
 end)
 
 describe("a column whose field yields to another", function()
-    it("is a question for a person who has chosen it, and a warning for a program", function()
+    it("is a question for a person or a program that has chosen it", function()
         local text, choices = "Code,Row,Seat,Extra\nK1,A,12,A1", { columns = { seats = "Extra" } }
         assert.equal("overruled", (read("seats", text, choices, true)))
-        assert.matches("does not count in line 2", select(2, read("seats", text, choices)).notes[1].message.en)
+        assert.equal("overruled", (read("seats", text, choices)))
         assert.same({ "A12" }, (read("seats", text .. "2", choices, true)))
     end)
 end)

@@ -49,7 +49,7 @@ describe("the table reader", function()
         assert.matches("no column has", asked "Production,Memo\nHamlet,soon\n".message)
     end)
 
-    it("asks a person about what it only tells a program", function()
+    it("asks a person about what it only tells a program, unless an amount may be misread", function()
         local statement = require "features.online_payments.statement.formats"
         local function asked(text, kind, choices, is_strict)
             local reading = require("base.tables.reader").read(text, kind, choices, nil, is_strict)
@@ -57,10 +57,12 @@ describe("the table reader", function()
         end
         for _, case in ipairs {
             { "price", "name,price at launch,booked_at\nAnn,9.50,2026-10-01", SALES, { columns = { price = "2" } } },
-            { "balances", "Date,Amount,Balance\n2026-12-01,-4.00,96.00\n2026-12-02,5.00,110.00", statement },
+            { "balances", "Date,Amount,Balance\n2026-12-01,-4.00,96.00\n2026-12-02,5.00,110.00", statement,
+                always = "balances" },
             { "balances", ":20:1\n:25:1\n:60F:C261115EUR0,\n:61:261116C4,NTRF\n:62F:C261116EUR5,\n-", statement },
         } do
-            assert.same({ "note", case[1] }, { asked(case[2], case[3], {}), asked(case[2], case[3], {}, true) })
+            assert.same({ case.always or "note", case[1] },
+                { asked(case[2], case[3], {}), asked(case[2], case[3], {}, true) })
             assert.not_equal(case[1], asked(case[2], case[3], case[4] or { set = { balances = "ignore" } }, true))
         end
     end)

@@ -22,9 +22,6 @@ local TOTAL_WORDS = "total, totals, totale, totaal, summe, gesamt"
 local CONTINUATIONS_MAX, NOTES_MAX = 10, 20
 local NOT_MOVEMENTS = vocabulary.FIELDS.amount.never .. ", card, account, date"
 
---- A statement that a bank has filtered does not fit its balances either, so a person can accept that.
-M.UNBALANCED = { option = "balances" }
-
 M.fields = {
     { "date", lenient = true, any = true, never = "",
         headings = [[booking date, posting date, posted date, buchungstag,
@@ -242,7 +239,7 @@ local function note_other_currencies(lines, notes)
     for _, line in ipairs(lines) do
         local sign = (line.currency or ""):find "^%u%u%u$" and (line.amount or ""):match " (.*)$"
         if sign and count < NOTES_MAX and not amounts.read("1 " .. sign, line.currency) then
-            count, notes[#notes + 1] = count + 1, { line = line.line, doubt = { option = "signs" },
+            count, notes[#notes + 1] = count + 1, { line = line.line, doubt = { option = "signs", is_advice = true },
                 message = texts("other_sign", { cell = quote(line.written), currency = line.currency }) }
         end
     end
@@ -305,7 +302,9 @@ function M.finish(rows, layout, fields, reading)
     for _, line in ipairs(rows) do line.unsigned = not is_signed or nil end
     note_other_currencies(rows, reading.notes)
     local line = first_break(rows, balances)
-    reading.notes[#reading.notes + 1] = line and { line = line, message = texts "running", doubt = M.UNBALANCED }
+    -- A statement that a bank has filtered does not fit its balances either, so a person can accept that.
+    reading.notes[#reading.notes + 1] = line
+        and { line = line, message = texts "running", doubt = { option = "balances" } }
 end
 
 --- Returns one line for each row of a table. Raises BADARG, NOTFOUND if the amounts are not found, or LIMIT.

@@ -6,6 +6,9 @@ local ofx = require "features.online_payments.statement.ofx"
 local reject = require("base.errors").reject
 local texts = require "features.online_payments.statement.texts"
 
+-- These formats leave no doubt about an amount, so the lines that a file has are right.
+local UNBALANCED = { option = "balances", is_advice = true }
+
 --- Returns the name and the reader of a text's format, or nothing for a table.
 local function format_of(text, is_alone)
     local start = text:sub(1, 8192)
@@ -32,7 +35,7 @@ local function parse(parts, reading)
                 lines[#lines + 1] = line
             end
             if #lines > limits.LINES then limits.exceeded() end
-            reading.notes[#reading.notes + 1] = warning and { message = texts(warning), doubt = csv.UNBALANCED }
+            reading.notes[#reading.notes + 1] = warning and { message = texts(warning), doubt = UNBALANCED }
             if not names[name] then names[name], names[#names + 1] = true, name end
         else
             unread[#unread + 1] = part.name

@@ -104,7 +104,7 @@ local function import(ctx, req)
     reading.totals, reading.notes, reading.consequences, reading.written = {}, {}, {}, false
     local may_write = req.write and not reading.questions[1]
     local stated = { count = req.count, sums = req.sum and req.sum[1] and req.sum, source = source,
-        is_strict = req.strict, are_required = may_write and req.strict and not req.without_totals }
+        are_required = may_write and req.strict and not req.without_totals }
     for key, value in pairs(rows and run(ctx, rows, set, may_write, stated) or {}) do reading[key] = value end
     table.move(notes, 1, #notes, #reading.notes + 1, reading.notes)
     if req.write and not reading.written then refuse(reading, req.language) end
