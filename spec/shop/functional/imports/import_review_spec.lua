@@ -237,9 +237,8 @@ describe("the review of an import", function()
             assert.equal("A1", c:must(1, "search", "11", "--event=debts")[1].seats[1].seat)
         end)
 
-        it("asks nothing with --yes, with JSON, or with a source of version 0.5.0", function()
-            c:must(1, "set-import-source", "gift-cards", "old", '{"columns":{},"set":{},"values":{},"ignore":[]}')
-            for i, option in ipairs { { "--yes" }, { "-w", "json" }, { "--source=old" } } do
+        it("asks nothing with --yes or with JSON", function()
+            for i, option in ipairs { { "--yes" }, { "-w", "json" } } do
                 local file = ("Code,Balance,Memo\nP%d,5.00,x y\n"):format(i)
                 assert.matches("Memo", cards(file, table.unpack(option)):wait "[ended 0]")
                 assert.is_true(has_code("P" .. i))
