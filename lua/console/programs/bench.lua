@@ -42,6 +42,16 @@ local function remove_events(connection, chart, events)
     program.try(connection.call, connection, { "remove-chart", chart })
 end
 
+--- Nothing takes a payment out of the ledger again, so a booking must be free.
+local function check_books(connection, settings, event)
+    if settings.keep or settings.mode == "hold" or settings.mode == "seats" then return end
+    local trial = program.try(connection.call, connection, { "book", event, "u0", "R1-1", "--dry-run" })
+    local price = trial and host.json.decode(trial).price
+    if (price or 0) == 0 then return end
+    program.fail("CONFLICT", "the policy gives the bookings a price, so their payments would stay in the ledger",
+        "use --mode hold or --mode seats, or measure a staging copy with --keep")
+end
+
 local function measure(connection, settings)
     local report, stages = require "console.bench.report", require "console.bench.stages"
     settings.address = host.json.decode(connection:call { "status" }).leader
@@ -67,6 +77,7 @@ local function run(o, settings)
     local chart, events = "bench-" .. settings.run, {}
     local _, problem = program.try(function()
         create_events(connection, settings, chart, events)
+        check_books(connection, settings, events[1])
         measure(connection, settings)
     end)
     if events[1] and not settings.keep then remove_events(connection, chart, events) end
@@ -77,7 +88,7 @@ end
 return {
     position = 60, since = "0.1.0", summary = "Measure throughput and latency",
     description = "Generates load on a running cluster and prints the throughput and latencies. It creates its own "
-        .. "events and removes them afterwards.",
+        .. "events and removes them afterwards. It refuses to book seats that have a price, unless you pass `--keep`.",
     example = "usher bench --clients 4 --requests 1000",
     options = {
         { "mode", { "book", "hold", "hot", "seats" }, default = "book", help = "`book` and `hold` take each seat once. "
@@ -89,7 +100,7 @@ return {
         { "seconds", "int", min = 1, max = 3600, default = 5, help = "the duration" },
         { "requests", "int", min = 1, max = 50000000, default = 1000000, help = "the maximum number of requests" },
         { "stages", "bool", help = "also show how long each node spent in each stage of a request" },
-        { "keep", "bool", help = "do not remove the events" },
+        { "keep", "bool", help = "leave the events in the cluster, and their payments in its ledger" },
     },
     run = function(o)
         cluster.resolve(o)

@@ -114,3 +114,13 @@ describe("usher bench", function()
         end
     end)
 end)
+
+it("usher bench refuses to write payments into the ledger", function()
+    local c = cluster.new { n = 1 }
+    finally(function() c:close() end)
+    c:must(1, "deploy-policy", "return policy { price = function() return 900 end }")
+    for mode, status in pairs { book = 1, hot = 1, hold = 0 } do
+        assert.equal(status, (c:run("bench", "--mode", mode, "--clients", "1", "--requests", "20")), mode)
+    end
+    assert.same({ {}, {} }, { c:must(1, "ledger"), c:must(1, "events") })
+end)
