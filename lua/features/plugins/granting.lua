@@ -112,7 +112,10 @@ function M.methods(name, tx)
 
     function methods.quota() return require("features.plugins.quota").for_user(tx, name) end
 
-    function methods.restored_at() return tx:get(stored.restored_at.key) end
+    function methods.restored_at()
+        local restored_at, purged_at = tx:get(stored.restored_at.key), tx:get(stored.purged_at.prefix .. name)
+        return purged_at and math.max(purged_at, restored_at or 0) or restored_at
+    end
 
     local function own_customer(customer)
         if not is_signed(tx, name, CUSTOMER, customer:match "^guest%-(.*)" or "") then

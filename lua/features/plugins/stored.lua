@@ -13,6 +13,7 @@ return {
     quota = { prefix = "\1plugin-quota/", personal = false, restore = "restored", retire = "stays" },
     kept = { prefix = "\1kept/", personal = false, restore = "order", retire = "stays", order = "^%d+ (%w+)$",
         expires = "with its hold" },
+    purged_at = { prefix = "\1plugin-purged/", personal = false, restore = "restored", retire = "stays" },
     -- src/cluster/recovery/first_snapshot.c writes this key.
     restored_at = { key = "\1restored-at", personal = false, restore = "restored", retire = "stays" },
 }

@@ -1,6 +1,6 @@
--- Numbers the documents. A restored cluster cannot know which numbers were issued after its backup, so it begins a new
--- series. A series is named by its `base`: 0, or the second of the restore in milliseconds. The key last/BASE counts
--- its documents, and a document's `serial` is the base plus its position.
+-- Numbers the documents. After a restore or a purge, the plugin cannot know which numbers have been issued, so it
+-- begins a new series. A series is named by its `base`: 0, or the second of that restore or purge in milliseconds. The
+-- key last/BASE counts its documents, and a document's `serial` is the base plus its position.
 local time = require "usher.time"
 
 local M = {}

@@ -123,7 +123,8 @@ function Tx:jobs(name, key_prefix) end
 function Tx:quota() end
 
 --- Tells a plugin that its counters may have gone back. Only a plugin has this method.
----@return integer? at When `usher restore` or `usher recover` created this cluster, or nil.
+---@return integer? at When `usher restore` or `usher recover` created this cluster, or when `plugin remove --purge`
+--- deleted the plugin's data, whichever was later. It is nil if neither has happened.
 function Tx:restored_at() end
 
 --- Returns the ID of a new guest, whom only this plugin can log in. Nothing is stored. Only a plugin has this method.

@@ -467,6 +467,14 @@ end
 
 local function has_data(tx, name) return data_keys(tx, name, 1)[1] ~= nil end
 
+--- Tells a later installation that its counters have gone back (tx:restored_at). Plugins name a new series of numbers
+--- by the second, so no two such times fall into the same one.
+local function note_purge(tx, name)
+    local key = plugin_keys.purged_at.prefix .. name
+    local previous = math.max(tx:get(key) or 0, tx:get(plugin_keys.restored_at.key) or 0)
+    tx:set(key, math.max(tx.now, previous + 1000))
+end
+
 --- Uninstalls a plugin. With --purge, it also deletes the plugin's data, which may take several calls.
 local function remove(tx, req)
     local name = req.name
@@ -483,6 +491,7 @@ local function remove(tx, req)
         warnings = losses(tx, req, record)
     end
     local purged = req.purge and purge(tx, name) or nil
+    if purged and purged > 0 then note_purge(tx, name) end
     return { name = name, removed = true, purged = purged, data_left = has_data(tx, name), warnings = warnings }
 end
 

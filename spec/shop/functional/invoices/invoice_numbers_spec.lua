@@ -1,5 +1,5 @@
 -- Labels: slow
---- The numbers of the plugin `invoices` after a restore.
+--- The numbers of the plugin `invoices` after a restore or a purge.
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
@@ -37,6 +37,23 @@ it("a restored cluster reuses no number, and carry-over brings the later documen
     assert.same({ first, lost, new }, { list[1].order, list[2].order, list[3].order })
     assert.equal(number, c:must(1, "list-invoices", "--after", "2")[1].number)
     assert.equal(0, #c:must(1, "list-invoices", "--after", ("%d"):format(list[3].serial)))
+end)
+
+it("no number is used again after a purge", function()
+    local c = cluster.new { n = 1 }
+    finally(function() c:close() end)
+    c:must(1, "deploy-policy", "return policy { price = function() return 900 end }")
+    c:must(1, "add-event", "1", "A 1-3", "--currency", "EUR")
+    local seen = {}
+    for seat = 1, 3 do
+        c:must(1, "install-plugin", "usher:invoices", "--yes")
+        c:must(1, "set-seller", "Playhouse", "Quay 1", "20095", "Hamburg", "DE", "DE123456789", "--zone", "UTC")
+        c:must(1, "book", "1", "ann", "A" .. seat, "--method", "card")
+        local number = c:must(1, "list-invoices")[1].number
+        assert.is_nil(seen[number])
+        seen[number] = true
+        assert.equal(0, (c:run("plugin", "remove", "invoices", "--purge", "--yes")))
+    end
 end)
 
 it("the seller of a venue without events has the venue's time zone", function()
