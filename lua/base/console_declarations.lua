@@ -1,6 +1,15 @@
 --- Reads what the features' console.lua files tell the client about their commands.
 local feature_files = require "base.feature_files"
 
+---@class DeclaredQuestion
+---@field [1] string The command's effect, with WHAT for its first argument, or for the one after `verb`.
+---@field verb? string Only this first argument needs a confirmation.
+---@field unless? string This first argument needs none.
+---@field arguments? integer Only this number of positional arguments needs one.
+---@field option? string Only this option needs one, unless there is `otherwise`.
+---@field otherwise? string The effect without `option`.
+---@field dry_run? boolean A dry run is shown before the question.
+
 ---@class ConsoleCommand
 ---@field times? string The response's fields that hold a time although their names do not show it, separated by spaces.
 ---@field columns? string The main columns of its list at a terminal, separated by spaces. A narrow one omits the last.
@@ -16,12 +25,9 @@ local feature_files = require "base.feature_files"
 --- They are separated by spaces. "Order" and "Event" stand for the columns of those types.
 ---@field csv_key? string The field by which a row is known to fit these columns. The default is the first column.
 ---@field csv_parts? string The command that returns the file of its option --csv in parts.
---- A person must confirm the command (console/gate.lua). The text is its effect, with WHAT for its first argument. If
---- `option` is set, only that option needs a confirmation, and if `arguments` is, only that number of positional
---- arguments. The first argument `unless` needs none. With `dry_run`, a dry run is shown before the question.
----@field confirm? { [1]: string, option?: string, arguments?: integer, unless?: string, dry_run?: boolean }
----@field dialogue? fun(words: string[], talk: Talk): string[] Asks a person what the command needs, and returns the
---- options that say so. It does not run with --yes, or with another format than tables.
+---@field confirm? DeclaredQuestion Every command that destroys something for good has one (console/gate.lua).
+--- Asks a person what the command needs, and returns the options that say so. It does not run with --yes.
+---@field dialogue? fun(words: string[], talk: Talk, line: MatchedLine, definition: table): string[]
 ---@field reads? true|table<string, true> This command changes nothing, or not with these first arguments, where ""
 --- stands for none. A read-only session allows it, and so does the dry run of a script.
 ---@field writes_with? table<string, true> The options, such as "--write", with which `reads` does not hold.

@@ -39,15 +39,14 @@ end
 
 --- Asks what the command needs. Returns the words with the answers, and without the client's option --yes.
 local function past_gate(printer, connection, words)
-    local has_person = gate.has_person()
-    if not (has_person or program.has_option(words, "--yes")) then return words end
+    if not (gate.may_ask(words[1]) or program.has_option(words, "--yes")) then return words end
     local definition = require "console.connection.definition_of"(connection, words[1]) or { name = "", args = {} }
     local function try_out()
         local trial = program.join({ words[1], "--dry-run" }, program.from(words, 2))
         printer:print(remaining_steps(connection, trial, connection:stream(trial, printer:hooks())))
     end
-    local way = { connection = connection, printer = printer, try_out = try_out }
-    local answers = has_person and gate.pass(way, definition, words) or {}
+    local way = { connection = connection, printer = printer, try_out = try_out, refuses = not gate.has_person() }
+    local answers = gate.pass(way, definition, words)
     local yes = request_words.client_yes(definition, words)
     if yes then table.remove(words, yes) end
     return program.join({ words[1] }, answers, program.from(words, 2))

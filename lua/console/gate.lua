@@ -1,5 +1,6 @@
 --- Decides whether a person is present, and asks for consent. The shell, the prompt, `run` and the subcommands all ask
---- here, so a question depends neither on how a command was typed nor on where its output goes.
+--- here, so a question depends neither on how a command was typed nor on where its output goes. A question that
+--- nobody can answer is a refusal.
 local declared = require "base.console_declarations"
 local json = require("base.host").json
 local native = require "console.native"
@@ -65,15 +66,33 @@ local function introduce(connection)
         status.copy and " (a staging copy)" or ""))
 end
 
---- Names the cluster, and tells whether the answer to a question is yes. A person must be present.
+local function refuse(question)
+    program.fail("CONFLICT", "nothing was done, because a terminal would ask: " .. question:gsub("%s*%[y/N%]%s*$", ""),
+        "add --yes to the line")
+end
+
+local function is_yes(answer)
+    answer = (answer or ""):lower():match "^%s*(.-)%s*$"
+    return answer == "y" or answer == "yes"
+end
+
+local function confirm_if(has_person, connection, question)
+    if not has_person then refuse(question) end
+    if connection then introduce(connection) end
+    return is_yes(read_answer(question .. " [y/N] "))
+end
+
+--- Names the cluster, and tells whether the answer to a question is yes. Raises a Problem if nobody can answer.
 ---@param connection? Connection It is nil only where no cluster runs yet.
 ---@param question string Without "[y/N]".
 ---@return boolean
-function M.confirm(connection, question)
-    if connection then introduce(connection) end
-    local answer = (read_answer(question .. " [y/N] ") or ""):lower():match "^%s*(.-)%s*$"
-    return answer == "y" or answer == "yes"
-end
+function M.confirm(connection, question) return confirm_if(M.has_person(), connection, question) end
+
+--- Like `confirm`, for `run`.
+---@param connection Connection
+---@param question string
+---@return boolean
+function M.confirm_script(connection, question) return confirm_if(M.has_script_person(), connection, question) end
 
 --- Raises the Problem of a declined question. CANCELED would be shown as UNKNOWN, but this outcome is certain.
 ---@param hint? string
@@ -94,11 +113,7 @@ function M.declined(hint) program.fail("DENIED", "canceled; nothing was done", h
 ---@field show fun(response: table) Prints a response of the command.
 ---@field say fun(text: string)
 ---@field ask fun(prompt: string): string? Returns the answer, or nil at the end of the input.
-
-local function refuse(question)
-    program.fail("CONFLICT", "nothing was done, because a terminal would ask: " .. question:gsub("%s*%[y/N%]%s*$", ""),
-        "add --yes to the line")
-end
+---@field confirm fun(question: string) Returns if the answer is yes, and otherwise raises a Problem.
 
 --- What comes before a question is for the person, so neither a redirection nor `-w` applies to it.
 local function on_screen(printer, print, ...)
@@ -114,34 +129,51 @@ end
 local function talk(way)
     local printer, is_introduced = way.printer, false
     local function ask(prompt)
+        if way.refuses then refuse(prompt) end
         if not is_introduced then introduce(way.connection) end
         is_introduced = true
         return read_answer(prompt)
     end
-    return { say = M.tell, ask = way.refuses and refuse or ask,
+    return { say = M.tell, ask = ask,
+        confirm = function(question)
+            if not is_yes(ask(question .. " [y/N] ")) then M.declined() end
+        end,
         call = function(words) return json.decode(way.connection:stream(words, printer:hooks())) end,
         show = function(response) on_screen(printer, printer.print, printer, json.encode(response)) end }
 end
 
---- Returns the first argument, or else the first option with a text, as in `forget --email ADDRESS`.
+--- Returns the argument at a position, or else the first option with a text, as in `forget --email ADDRESS`.
 ---@param line MatchedLine
-local function subject_of(line)
-    if line.given[1] then return line.given[1] end
+local function subject_of(line, position)
+    if line.given[position] then return line.given[position] end
     for _, item in ipairs(line.items) do
         if item.argument and item.argument.type == "string" then return item.text end
     end
     return "(unspecified)"
 end
 
+---@param line MatchedLine
+local function is_dry_run(line) return line.options["--dry-run"] == "" or line.options["--dry-run"] == "true" end
+
 --- Returns the question that a declaration has about a line, or nil.
 ---@param line MatchedLine
 local function question_of(confirm, line)
-    local dry_run = line.options["--dry-run"]
-    if not confirm or dry_run == "" or dry_run == "true" then return nil end
-    if confirm.option and not line.options["--" .. confirm.option] then return nil end
+    if not confirm or is_dry_run(line) then return nil end
+    if confirm.verb and (line.given[1] or ""):lower() ~= confirm.verb then return nil end
     if confirm.arguments and #line.given ~= confirm.arguments then return nil end
     if confirm.unless and line.given[1] == confirm.unless then return nil end
-    return ("This will %s. Continue?"):format((confirm[1]:gsub("WHAT", { WHAT = subject_of(line) })))
+    local effect = confirm[1]
+    if confirm.option and not line.options["--" .. confirm.option] then effect = confirm.otherwise end
+    local subject = subject_of(line, confirm.verb and 2 or 1)
+    return effect and ("This will %s. Continue?"):format((effect:gsub("WHAT", { WHAT = subject })))
+end
+
+--- Tells whether a command may have a question, for which `pass` needs its definition.
+---@param name string As it was typed.
+---@return boolean
+function M.may_ask(name)
+    local facts = declared.command((name:lower():gsub("^usher:", ""):gsub("_", "-")))
+    return (facts.confirm or facts.dialogue) ~= nil
 end
 
 --- Asks what is declared for a command, unless it has --yes. Returns the options that the answers add, or raises a
@@ -152,10 +184,9 @@ end
 ---@return string[]
 function M.pass(way, definition, words)
     local facts, line = declared.command(definition.name), request_words.read(definition, words)
-    if line.options["--yes"] then return {} end
-    -- Programs rely on `-w json` to skip a dialogue, and a scratch copy cannot run its commands.
-    local can_talk = way.printer.format == "table" and not way.connection.verbs
-    local options = facts.dialogue and can_talk and facts.dialogue(words, talk(way)) or {}
+    if line.options["--yes"] == "" or line.options["--yes"] == "true" then return {} end
+    local can_talk = not way.connection.verbs -- A scratch copy cannot run a dialogue's commands.
+    local options = facts.dialogue and can_talk and facts.dialogue(words, talk(way), line, definition) or {}
     local question = question_of(facts.confirm, line)
     if not question then return options end
     if way.refuses then refuse(question) end

@@ -375,11 +375,26 @@ function Cluster:addresses()
     return table.concat(list, ",")
 end
 
---- Runs `usher` with these arguments as a client of this cluster.
+--- Returns the arguments of `usher` with --yes, if they are a command that may ask.
+---@param words string[]
+---@return string[]
+function M.agreed(words)
+    local facts = require("base.console_declarations").command((tostring(words[1]):gsub("^usher:", "")))
+    local verb = facts.confirm and facts.confirm.verb
+    if not (facts.confirm or facts.dialogue) or verb and words[2] ~= verb then return words end
+    for _, word in ipairs(words) do
+        if word == "--yes" or word == "--help" then return words end
+    end
+    table.insert(words, verb and 3 or 2, "--yes")
+    return words
+end
+
+--- Runs `usher` with these arguments as a client of this cluster, and agrees to a command's question.
 ---@return integer status, string stdout, string stderr
 function Cluster:run(...)
     -- A deployment runs specs and rehearses at a low priority, which takes long on a busy machine.
-    return process.run({ M.usher, ... }, { env = { USHER_ADDR = self:addresses() }, seconds = 120 })
+    return process.run({ M.usher, table.unpack(M.agreed { ... }) },
+        { env = { USHER_ADDR = self:addresses() }, seconds = 120 })
 end
 
 return M

@@ -112,5 +112,5 @@ return function(o, paused, script, shared, request)
     end
     local start = request.may_repeat and "Start from the beginning, which may repeat writes" or "Run it"
     local bound = agreed and "and stop before it does more than this" or "although it may do more than is shown"
-    return { yes = gate.confirm(paused, ("%s, %s?"):format(start, bound)), agreed = agreed }
+    return { yes = gate.confirm_script(paused, ("%s, %s?"):format(start, bound)), agreed = agreed }
 end

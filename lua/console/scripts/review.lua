@@ -88,10 +88,7 @@ end
 --- Raises a Problem unless the user agrees.
 ---@param connection Connection
 function M.ask(connection)
-    if not gate.has_script_person() then
-        program.fail("CONFLICT", "there is no terminal to ask at, so nothing was changed", "add --yes after --review")
-    end
-    local is_agreed = gate.confirm(connection, "Run it, and stop before it does more than this?")
+    local is_agreed = gate.confirm_script(connection, "Run it, and stop before it does more than this?")
     if not is_agreed then error({ text = "nothing was changed\n", status = program.FAILED }, 0) end
 end
 

@@ -160,7 +160,7 @@ local function run_once(o, connection, script, hooks, printer, input, shared)
         elseif kind == "confirm" then
             printer:end_progress()
             script_queries.send_answer(connection, function()
-                return json.encode { yes = gate.confirm(connection, json.decode(text).text) }
+                return json.encode { yes = gate.confirm_script(connection, json.decode(text).text) }
             end)
         elseif kind == "approve" then
             printer:end_progress()

@@ -2,6 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
+        key = { confirm = { "revoke the key WHAT", verb = "revoke" } },
+        people = { confirm = { "remove the login of WHAT", verb = "remove" } },
         commands = { columns = "name access summary" },
         audit = { columns = "number time user kind action subject details" },
         ["invite people key"] = { times = "created" },

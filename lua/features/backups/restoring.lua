@@ -229,12 +229,13 @@ local function later_source(o, summary, has_later)
     return was_put_back and o.download.url or nil
 end
 
---- Asks at a terminal whether to close the events, unless the options have decided that.
+--- Closes the events, unless a person or the options decide otherwise.
 ---@param o Invocation
 function M.offer_closed(o)
-    if o.closed or o.copy or o.dry_run or o.yes or not gate.has_person() then return end
-    o.closed = gate.confirm(nil, "The backup may lack the last sales, whose seats would be on sale again. "
-        .. "Start with sales closed until `usher reopen-sales`?")
+    if o.closed or o.copy or o.dry_run or o.yes then return end
+    local question = "The backup may lack the last sales, whose seats would be on sale again. "
+        .. "Start with sales closed until `usher reopen-sales`?"
+    o.closed = not gate.has_person() or gate.confirm(nil, question)
 end
 
 --- Returns the result of a restore as JSON.

@@ -2,7 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
-        jobs = { reads = { [""] = true, list = true, show = true } },
+        jobs = { reads = { [""] = true, list = true, show = true },
+            confirm = { "delete the jobs that WHAT selects, without running them", verb = "drop" } },
         webhooks = { times = "next", reads = true, writes_with = { ["--retry"] = true, ["--test"] = true } },
     },
 }

@@ -8,7 +8,9 @@ return {
         ["plugin plugins plugin-changes install-plugin change-plugin"] = { times = "kept_until undo_until" },
         ["deploy-together rehearse-together"] = { times = "kept_until" },
         ["rehearse-together"] = { reads = true },
+        ["change-plugin"] = { confirm = { "delete the plugin WHAT with all its data", option = "purge" } },
         plugin = { reads_with = "--check",
+            confirm = { "delete the plugin WHAT with all its data", verb = "remove", option = "purge" },
             reads = { [""] = true, list = true, show = true, check = true, rehearse = true } },
     },
 }

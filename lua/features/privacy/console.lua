@@ -13,6 +13,8 @@ return {
     commands = {
         ["forget forget-email"] = { confirm = { "erase the personal data of customer WHAT from all their orders" },
             note = erasure_note },
-        purge = { has_problem = function(response) return response.complete == false end },
+        ["apply-erasures"] = { confirm = { "erase the personal data of everyone in this list" } },
+        purge = { confirm = { "delete the older log and the recorded requests on every node" },
+            has_problem = function(response) return response.complete == false end },
     },
 }

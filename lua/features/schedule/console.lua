@@ -10,7 +10,8 @@ return {
     commands = {
         events = { columns = "event title starts_at status free held booked blocked chart", note = no_match_note },
         ["remove-event"] = {
-            confirm = { "cancel every order of event WHAT and remove it", option = "cancel-orders", dry_run = true },
+            confirm = { "cancel every order of event WHAT and remove it", option = "cancel-orders", dry_run = true,
+                otherwise = "delete event WHAT with its waiting list" },
         },
     },
 }

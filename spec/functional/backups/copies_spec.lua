@@ -194,7 +194,7 @@ describe("a copy", function()
 
     it("is not promoted while it lacks a sale or a change of seats, even of a cluster restored since", function()
         assert(os.rename(live.dir .. "/data/default", live.dir .. "/data/old"))
-        assert.equal(0, (live:run("restore", "--offsite", store.url)))
+        assert.equal(0, (live:run("restore", "--yes", "--offsite", store.url)))
         start(live)
         assert.matches("restorable +warn", select(2, live:run "doctor"))
         live:must("jobs", "resume")

@@ -86,7 +86,8 @@ describe("the node with the lost sales", function()
 
             local status, _, err
             process.wait_for("every node has stopped selling", 30, function()
-                status, _, err = process.run { cluster.usher, "restore", "--put-back", "--file", c.config, "--id", "2" }
+                status, _, err = process.run { cluster.usher, "restore", "--put-back", "--yes", "--file", c.config,
+            "--id", "2" }
                 return not err:find "still sells", err
             end)
             assert.equal(0, status, err)

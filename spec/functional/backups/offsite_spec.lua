@@ -52,7 +52,8 @@ describe("off-site backups", function()
     end
 
     local function restore(secret, ...)
-        local status, out, err = process.run({ cluster.usher, "restore", "--offsite", url, "--file", c.config, ... },
+        local status, out, err = process.run({ cluster.usher, "restore", "--yes", "--offsite", url,
+            "--file", c.config, ... },
             { env = { AWS_ACCESS_KEY_ID = KEY_ID, AWS_SECRET_ACCESS_KEY = secret, AWS_REGION = "eu-test-1" } })
         return status == 0, out .. err
     end

@@ -62,7 +62,7 @@ describe("a new recovery key", function()
         files.write(key_file(1), key)
         configure(FROM_FILE)
         if archive then return run(1, "restore", "--archive", archive, "--until", "end", "--id", "0") end
-        return run(1, "restore", "--offsite", store.url, "--id", "0")
+        return run(1, "restore", "--yes", "--offsite", store.url, "--id", "0")
     end
 
     after_each(shared.end_case)

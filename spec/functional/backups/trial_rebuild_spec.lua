@@ -100,7 +100,7 @@ describe("a rebuild on a spare machine", function()
         local profile = 'return { default = { nodes = { %q }, archive = "archive", master_key = %q } }'
         files.write(spare.dir .. "/config.lua", profile:format(spare.address,
             files.read(shop.dir .. "/secrets/master")))
-        assert.equal(0, (spare:run("restore", "--offsite", store.url)))
+        assert.equal(0, (spare:run("restore", "--yes", "--offsite", store.url)))
         spare:start("node", "--id", "0", "--no-console")
         process.wait_for("the warning", 30, function()
             return select(2, spare:run "doctor"):find "copy +warn .*is a copy of .*usher promote"

@@ -80,7 +80,7 @@ end
 
 --- It gets neither the store's address nor its key.
 local function go_back(i, ...)
-    local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--file", profile(i), ... },
+    local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--yes", "--file", profile(i), ... },
         { seconds = 120 })
     return out .. err, status
 end
@@ -215,7 +215,8 @@ describe("one machine", function()
         local other = cluster.new { n = 1, start = false }
         finally(function() other:close() end)
         files.write(other.config, PROFILE:format(('"%s"'):format(other:addresses()), other.dir, other.dir))
-        local _, _, err = process.run({ cluster.usher, "restore", "--put-back", "--file", other.config, "--offsite",
+        local _, _, err = process.run({ cluster.usher, "restore", "--put-back", "--yes", "--file", other.config,
+            "--offsite",
             store.url }, { env = stores.ENV })
         assert.matches("still runs at " .. c.nodes[1].address, err, 1, true)
         assert.matches("nothing was changed", err)

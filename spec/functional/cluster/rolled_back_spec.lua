@@ -278,7 +278,7 @@ describe("a single node that is put back from an image that is older than a rest
 
     local function follow_advice()
         assert.matches("^run `usher restore %-%-put%-back`", doctor_row(c, "restore", "put back").advice)
-        restore "--put-back"
+        restore("--put-back", "--yes")
         v:start()
         assert.same({}, process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end).conflicts)
     end

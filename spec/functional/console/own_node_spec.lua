@@ -38,7 +38,7 @@ describe("a command about one node", function()
 
     it("reaches the machine's node, and names it", function()
         finally(function() c:must(3, "drain", "off") end)
-        for _, line in ipairs { "drain", "reload", "snapshot", "doctor", "alarms-check", "kill 999999",
+        for _, line in ipairs { "drain --yes", "reload", "snapshot", "doctor", "alarms-check", "kill 999999",
             "scripts reload" } do
             local words = {}
             for word in line:gmatch "%S+" do words[#words + 1] = word end

@@ -94,7 +94,7 @@ end
 local function import(c, node, list, sales, meanwhile)
     local path = ("%s/%s.csv"):format(c.dir, list.kind)
     files.write(path, table.concat(list.lines, "\r\n"))
-    local client = process.start({ cluster.usher, "import", list.kind, "@" .. path, "--write", "-w", "json" },
+    local client = process.start({ cluster.usher, "import", list.kind, "@" .. path, "--write", "--yes", "-w", "json" },
         { env = { USHER_ADDR = c.nodes[node].address }, out = path .. ".out", err = path .. ".err" })
     while not client:ended() do
         local started = process.now()

@@ -45,7 +45,7 @@ local function approve(m)
     local aside = data_directory.aside_path(m.directory, m.label)
     if aside then program.note(("Sets aside: %s, as %s."):format(m.directory, aside)) end
     if m.o.dry_run then program.note "This was a dry run, so nothing was changed." end
-    if m.o.dry_run or m.o.yes or not gate.has_person() then return not m.o.dry_run end
+    if m.o.dry_run or m.o.yes then return not m.o.dry_run end
     return gate.confirm(nil, ("Stop %s, and do that?"):format(m.address))
         or program.fail("DENIED", "canceled; nothing was changed")
 end

@@ -355,6 +355,6 @@ return {
             options = { SET, YES, FORCE, EXPECT } },
         { name = "remove", summary = "Uninstall a plugin",
             args = { NAME },
-            options = { { "purge", "bool", help = "also delete the plugin's data" }, EXPECT } },
+            options = { { "purge", "bool", help = "also delete the plugin's data" }, YES, EXPECT } },
     },
 }

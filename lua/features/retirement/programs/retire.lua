@@ -66,7 +66,7 @@ local function begin(o, connection)
     describe(o, retirement, summary)
     if o.dry_run then return summary end
     if summary.events + summary.orders == 0 then program.fail("NOTFOUND", "there is nothing to retire") end
-    if not (o.yes or gate.has_person() and gate.confirm(connection, "Retire them?")) then
+    if not (o.yes or gate.confirm(connection, "Retire them?")) then
         program.fail("DENIED", "nothing was retired, because it was not confirmed", "answer y, or add --yes")
     end
     if previous.finished == false then

@@ -3,6 +3,7 @@ local cluster = require "console.connection.cluster"
 local email = require "usher.email"
 local erasures = require "features.erasures.erasures"
 local exporter = require "features.export.exporter"
+local gate = require "console.gate"
 local json = require("base.host").json
 local printers = require "console.output.printer"
 local program = require "console.program"
@@ -78,6 +79,8 @@ local function run(o)
     if verb == "fetch" then return fetch(o) end
     local db <close>, retirement = season_file.open(o.args[1])
     if verb == "show" then return show(db, o.args[3]) end
+    local question = ("This will erase personal data in %s. Continue?"):format(o.args[1])
+    if not (o.yes or gate.confirm(nil, question)) then gate.declined() end
     printer:print(json.encode(erase(db, wanted(o, program.from(o.args, 3)))))
     local _, problem = program.try(replace_copy, o, retirement) -- Erasing named people works without a cluster.
     if problem then
@@ -90,12 +93,13 @@ return exporter.subcommand {
     position = 128, since = "0.4.0", summary = "Read or erase in a season's file",
     description = "Prints a document of a [season's file](../operate/retire.md#the-file), erases people in it, or "
         .. "downloads its off-site copy.",
-    example = "usher retired 2020.db erase",
+    example = "usher retired 2020.db erase --yes",
     args = {
         { "file", "file", help = "the season's file" },
         { "verb", { "show", "erase", "fetch" }, help = "what to do" },
         { "name", "string", optional = true, many = true, help = "for `show`, a document. For `erase`, customer IDs or "
             .. "email addresses, by default those that the cluster has erased" },
     },
+    options = { { "yes", "bool", help = "erase without asking" } },
     run = run,
 }

@@ -104,7 +104,7 @@ local function set_removed_cards(season)
         local card = found and found[1] or {}
         local is_restricted = card.kind == "gift-card" and (card.amount < card.used or card.to or card.events)
         if is_change and not found or is_restricted then
-            season:send("admin", { "set-code", step.words[2], "gift-card", "--amount=100000",
+            season:send("admin", { "set-code", step.words[2], "gift-card", "--amount=100000", "--yes",
                 card.currency and "--currency=" .. card.currency })
         end
     end

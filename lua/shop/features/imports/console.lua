@@ -2,7 +2,8 @@
 ---@type FeatureConsole
 return {
     commands = {
-        ["undo-import"] = { reads = true, writes_with = { ["--write"] = true } },
+        ["undo-import"] = { reads = true, writes_with = { ["--write"] = true },
+            confirm = { "delete the imported WHAT", option = "write" } },
         ["exchange-gift-card"] = {
             times = "from to",
             csv = "code kind declared counter_only used left amount percent per uses unlimited per_customer per_event"

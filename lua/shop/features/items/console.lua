@@ -2,6 +2,7 @@
 ---@type FeatureConsole
 return {
     commands = {
+        ["remove-item"] = { confirm = { "delete the item WHAT" } },
         ["sell-package sell-items add-items cancel-items"] = { csv = "Order" },
         ["usher:sell-items"] = { sample = "an order without tickets, such as that of a gift card" },
         items = { columns = "item name price currency sold held stock",
@@ -11,6 +12,7 @@ return {
         },
         ["gift-cards"] = { csv = "code item amount left currency" },
         ["set-package packages"] = { csv = "package name dates production prices currency index" },
-        ["remove-package"] = { csv = "package removed index" },
+        ["remove-package"] = { confirm = { "delete the package WHAT" },
+            csv = "package removed index" },
     },
 }

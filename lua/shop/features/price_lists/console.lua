@@ -21,6 +21,7 @@ end
 ---@type FeatureConsole
 return {
     commands = {
+        ["remove-price-list"] = { confirm = { "delete the price list WHAT with its promotion codes" } },
         ["date-prices"] = { csv = "category type type_name usual price currency" },
     },
     explore_option = function()

@@ -14,6 +14,7 @@ end
 return {
     order = 10,
     commands = {
+        ["remove-production"] = { confirm = { "delete the production WHAT with its dates" } },
         ["cancel-production uncancel-production"] = { in_scratch = true },
         ["production add-production set-production"] = {
             csv = "production title text picture status sale chart currency time_zone duration on_sale_at"

@@ -133,7 +133,7 @@ describe("access control", function()
             assert.equal(user[3], who.access)
             assert.equal(user[1] or "", who.name)
             local _
-            status, _, err = usher(user, { "drain", "--no-such-option" })
+            status, _, err = usher(user, { "drain", "--yes", "--no-such-option" })
             assert.truthy(err:find(user[3] == "admin" and "BADARG" or user[1] and "NOPERM" or "NOAUTH"), err)
             assert.truthy(status ~= 0)
             local may_console = ORDER[user[3]] >= ORDER.operator

@@ -308,7 +308,7 @@ describe("carry-over", function()
     end)
 
     it("books a hold that has ended here, and uses its gift card and voucher once", function()
-        run("set-code", "CARD-0001", "gift-card", "--amount", "500")
+        run("set-code", "CARD-0001", "gift-card", "--amount", "500", "--yes")
         run("set-code", "ONCE", "voucher", "--amount", "300")
         local id = run("hold", "2", "a", "A1", "--code", "CARD-0001", "--code", "ONCE").order
         local point = restored.last_index(c)

@@ -180,7 +180,8 @@ describe("three nodes that were put back from an image while buyers paid", funct
         local first, id = restore_rows()[1].advice:match "^run `usher restore %-%-put%-back` on the machine of ([^,]+)"
         for i, node in ipairs(c.nodes) do id = node.address == first and i or id end
         note_history()
-        local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--file", c.config, "--id",
+        local status, out, err = process.run({ cluster.usher, "restore", "--put-back", "--yes", "--file", c.config,
+            "--id",
             tostring(id - 1) }, { seconds = 120 })
         assert.equal(0, status, out .. err)
         each "kill"

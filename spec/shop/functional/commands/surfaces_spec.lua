@@ -144,7 +144,7 @@ describe("every interface", function()
     teardown(function() c:close() end)
 
     local function usher(...)
-        return process.run({ cluster.usher, ... }, { env = { USHER_ADDR = c:addresses() } })
+        return c:run(...)
     end
 
     local function quoted(words)

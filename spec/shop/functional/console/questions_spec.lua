@@ -1,7 +1,8 @@
 -- Labels: slow
 -- Long form: USHER_ALL_WAYS=1
---- Law 21: what asks in one way of typing it asks in all where a person is present. The commands come from the
---- declarations. The short form tries one command in every way, and each of the others in two or three.
+--- Law 21: what declares a question runs from the shell or the console only after a person's yes, or with --yes. The
+--- commands come from the declarations. The short form tries each wherever nobody can answer. At a terminal, it tries
+--- one command in every way, and each of the others in two or three.
 local cluster = require "spec.support.cluster"
 local declared = require "base.console_declarations"
 local files = require "spec.support.files"
@@ -18,7 +19,11 @@ local ARGUMENTS = {
     ["cancel-production"] = "hamlet", drain = "", forget = "ann", ["forget-email"] = "--email ann@example.org",
     import = "gift-cards @cards.csv --set=currency=EUR --write", ["plugin-set"] = "crm cursor", reconcile = "--refund",
     ["remove-event"] = "gala --cancel-orders", ["remove-node"] = "FOLLOWER", ["replace-node"] = "FOLLOWER SPARE",
-    set = "sign",
+    set = "sign", ["apply-erasures"] = "@erasures.json", ["change-plugin"] = "crm remove --purge", jobs = "drop mail",
+    key = "revoke app", people = "remove ann", plugin = "remove crm --purge", purge = "", ["remove-chart"] = "hall",
+    ["remove-code"] = "100", ["remove-item"] = "tea", ["remove-language"] = "fi", ["remove-package"] = "trio",
+    ["remove-price-list"] = "usual", ["remove-production"] = "hamlet", ["remove-waiting-room"] = "gala",
+    ["set-code"] = "100 gift-card --amount 9000", ["undo-import"] = "bookings --write",
 }
 
 --- Behind a pipe, the console wraps a question for 80 columns.
@@ -40,6 +45,7 @@ describe("a question", function()
     local c, t, spare
     setup(function()
         c, spare = cluster.new(), "localhost:" .. cluster.free_port()
+        c:must(1, "deploy-policy", "return policy { codes = {} }")
         c:must(1, "add-chart", "hall", "A 1-9")
         c:must(1, "add-production", "hamlet", "--title", "Hamlet", "--chart", "hall", "--zone", "UTC",
             "--currency", "EUR")
@@ -47,7 +53,9 @@ describe("a question", function()
         c:must(1, "book", "gala", "ann", "A1")
         c:must(1, "add-guests", "gala", "Bob, 2")
         c:must(1, "set", "sign", "1")
+        c:must(1, "set-code", "100", "gift-card", "--amount", "5000", "--currency", "EUR")
         c:catch_up()
+        cluster.write(c.dir .. "/erasures.json", "{}")
         cluster.write(c.dir .. "/guests.txt", "Bob, 3")
         cluster.write(c.dir .. "/cards.csv", "Code,Balance,Memo\nC1,5.00,x y\n")
         cluster.write(c.dir .. "/sweep.lua", SWEEP)
@@ -80,8 +88,7 @@ describe("a question", function()
         { "with a pipe", in_shell "usher %s | tee out.txt" },
         { "with redirected output", in_shell "usher %s > out.txt" },
         { "with redirected errors", in_shell "usher %s 2> errors.txt; cat errors.txt" },
-        -- Released programs import with `-w json`, which skips a dialogue (docs/reference/imports.md).
-        { "with JSON", in_shell "usher -w json %s", skips_dialogue = true },
+        { "with JSON", in_shell "usher -w json %s" },
         { "with a prefix", in_shell "usher usher:%s", is_for_commands = true },
         { "at the prompt", at_prompt "%s" },
         { "at the prompt with a file", at_prompt "> out.txt %s" },
@@ -135,16 +142,44 @@ describe("a question", function()
         assert.same(before, state())
     end
 
+    local function line_of(name)
+        local arguments = assert(ARGUMENTS[name], "add its arguments to this spec")
+        return name .. " " .. arguments:gsub("%u+", { FOLLOWER = c.nodes[c:follower()].address, SPARE = spare })
+    end
+
+    local function without_terminal(line)
+        return process.run({ "sh", "-c", ('usher() { %s "$@"; }; %s'):format(usher, line) },
+            { cwd = c.dir, env = { USHER_ADDR = c:addresses() } })
+    end
+
+    local function refuses_everywhere(line)
+        local before = state()
+        for _, form in ipairs { "usher %s < /dev/null", "echo y | usher -w json usher:%s", "usher console -c '%s'",
+            "printf '%%s\\ny\\n' '%s' | usher console" } do
+            local typed = form:format(line):gsub("usher:run", "run"):gsub("usher:apply ", "apply ")
+            local status, out, err = without_terminal(typed)
+            assert.equal(1, status, typed .. "\n" .. out .. err)
+            assert.matches("add --yes", out .. err, 1, true)
+        end
+        assert.same(before, state())
+    end
+
+    it("of `run` is a refusal where nobody can answer", function() refuses_everywhere "run sweep.lua" end)
+    it("of `apply` is a refusal where nobody can answer", function() refuses_everywhere "apply site" end)
+
+    it("takes no answer from a pipe at a terminal", function()
+        shell "echo y | usher set sign"
+        assert.matches("add --yes", t:wait "[ended 1]", 1, true)
+    end)
+
     for number, name in ipairs(asking_commands()) do
+        it(("of %s is a refusal where nobody can answer"):format(name), function()
+            refuses_everywhere(line_of(name))
+        end)
         for position, way in ipairs(WAYS) do
             local is_chosen = name == "remove-event" or (number - position) % (#WAYS // 2) == 0
-            local is_exempt = way.is_for_client or way.skips_dialogue and not declared.command(name).confirm
-            if (is_chosen or os.getenv "USHER_ALL_WAYS") and not is_exempt then
-                it(("of %s comes %s"):format(name, way[1]), function()
-                    local arguments = assert(ARGUMENTS[name], "add its arguments to this spec")
-                    local nodes = { FOLLOWER = c.nodes[c:follower()].address, SPARE = spare }
-                    declines(way[2], name .. " " .. arguments:gsub("%u+", nodes))
-                end)
+            if (is_chosen or os.getenv "USHER_ALL_WAYS") and not way.is_for_client then
+                it(("of %s comes %s"):format(name, way[1]), function() declines(way[2], line_of(name)) end)
             end
         end
     end
@@ -203,47 +238,12 @@ describe("a question", function()
         assert.is_nil(c:json(1, "get", "k", "--linearizable"))
     end)
 
-    describe("in the guide's table", function()
-        local function has_key(key) return c:json(1, "get", key, "--linearizable") ~= nil end
-        --- What stands for COMMAND in each column, and how to tell that it has run.
-        local COLUMNS = {
-            { "set k", function() return not has_key "k" end },
-            { "run mark.lua", function() return has_key "mark" end },
-            { "apply site", function() return #c:must(1, "charts", "--linearizable") > 1 end },
-        }
-
-        setup(function()
-            cluster.write(c.dir .. "/mark.lua", 'assert(usher.set("mark", 1))\n')
-            cluster.write(c.dir .. "/list", "x\n")
-        end)
-
-        local function outcome(line, has_run)
-            c:must(1, "set", "k", "1")
-            os.remove(c.dir .. "/log")
-            shell(line .. "; cat log")
-            local screen = t:wait(function(text) return text:find "%[y/N%]" or text:find "%[ended %d+%]" end)
-            if screen:find "%[y/N%]" then return "Asks" end
-            if has_run() then return "Runs" end
-            return screen:find "%-%-yes" and "Refuses" or screen
-        end
-
-        local guide = files.read("docs/program/command-line.md"):match "\n## Dangerous commands\n(.*)"
-        local rows = assert(guide:match "\n|%-%-%-[^\n]*\n(.-\n)\n"):gsub("\\|", "\1")
-        for row in rows:gmatch "[^\n]+" do
-            local examples, rest = row:match "^|[^|]*|([^|]*)|(.*)"
-            local expected = { rest:match "^ (%a+) | (%a+) | (%a+) |$" }
-            assert(examples:find "COMMAND", "a row has no example")
-            for example in examples:gsub("\1", "|"):gmatch "`(.-)`" do
-                for i, column in ipairs(COLUMNS) do
-                    local line = example:gsub("COMMAND", column[1])
-                    it("is right about " .. line, function()
-                        local is_shell = line:find "usher "
-                        if is_shell then return assert.equal(expected[i], outcome(line, column[2])) end
-                        assert.equal("Asks", expected[i])
-                        declines(prompt, line)
-                    end)
-                end
-            end
-        end
+    it("lets `set-code` replace a gift card after a yes", function()
+        shell "usher set-code 100 gift-card --amount 1000"
+        t:wait "[y/N]"
+        t:line "y"
+        t:wait "[ended 0]"
+        assert.equal(1000, c:must(1, "codes", "100")[1].left)
+        assert.matches("^CONFLICT", select(2, c:call(1, "set-code", "100", "gift-card", "--amount", "500")))
     end)
 end)

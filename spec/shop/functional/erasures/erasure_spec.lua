@@ -63,8 +63,8 @@ describe("erasure", function()
         must(1, "forget", "--email", "Eri@Example.org")
         assert.same({}, files_with(c:leader(), "Eri@Example"))
         local result = process.wait_for("the running nodes have purged", 90, function()
-            local exit, output = process.run({ cluster.usher, "purge", "-w", "json", "--at", c.nodes[1].address },
-                { seconds = 90 })
+            local exit, output = process.run({ cluster.usher, "purge", "--yes", "-w", "json",
+                "--at", c.nodes[1].address }, { seconds = 90 })
             assert.are_not.equal(0, exit)
             local ok, result = pcall(json.decode, output)
             local status = {}

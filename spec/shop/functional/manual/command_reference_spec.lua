@@ -32,6 +32,9 @@ local function examples_of(definition)
 end
 
 local function shell(line, dir, addresses)
+    line = line:gsub("usher ([%w-]+) ?(%l*)%f[%s\0]", function(name, verb)
+        return "usher " .. table.concat(cluster.agreed { name, verb }, " ")
+    end)
     return { "/bin/bash", "-o", "pipefail", "-c", line },
         { cwd = dir, env = { PATH = BINARY_FOLDER .. ":" .. os.getenv "PATH", USHER_ADDR = addresses }, seconds = 90 }
 end

@@ -216,7 +216,7 @@ describe("a gift card", function()
     local UNUSABLE = {
         ["has expired"] = function(h) h:pass "2d" end,
         ["was removed"] = function(h) h:grants "remove-code G" end,
-        ["was reduced below what it has paid"] = function(h) h:grants "set-code G gift-card --amount 1" end,
+        ["was reduced below what it has paid"] = function(h) h:grants "set-code G gift-card --amount 1 --yes" end,
         ["is only for a cancelled event"] = function(h)
             h:play "set-code G gift-card --amount 3000 --event 2\ncancel-orders 2"
         end,

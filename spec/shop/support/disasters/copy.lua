@@ -29,9 +29,9 @@ end
 M.WAYS = {
     staging = function(copy, v)
         edit_profile(copy, "nodes =", "trial = true, %0")
-        must(copy, "restore", "--offsite", v.store.url)
+        must(copy, "restore", "--yes", "--offsite", v.store.url)
     end,
-    restored = function(copy, v) must(copy, "restore", "--offsite", v.store.url) end,
+    restored = function(copy, v) must(copy, "restore", "--yes", "--offsite", v.store.url) end,
     readdressed = function(copy, v)
         copy_disk(copy, v)
         must(copy, "recover", copy:path(1, "disk/default/" .. v.c.nodes[1].address), "--address", copy.c:addresses())

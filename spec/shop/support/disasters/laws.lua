@@ -25,7 +25,7 @@ function M.rebuild(v)
     return cluster.set_up(function()
         local spare = cluster.new { n = 1, start = false, profile = ("trial = true, master_key = %q"):format(
             v.master_key) }
-        local status, _, err = process.run({ cluster.usher, "restore", "--offsite", v.store.url, "--file",
+        local status, _, err = process.run({ cluster.usher, "restore", "--yes", "--offsite", v.store.url, "--file",
             spare.config }, { env = stores.ENV, seconds = 120 })
         local state
         if status == 0 then

@@ -101,6 +101,7 @@ function Operator:found_cluster(i, command)
     else
         i = math.tointeger(command:match "%-%-id (%d+)" or 0) + 1
         self:move_data_away(i)
+        command = command .. " --yes"
     end
     local status, out, err = v:usher(i, table.unpack(split(command)))
     if status ~= 0 then
@@ -123,7 +124,7 @@ function Operator:go_back(i, command)
     local v, order = self.v, { i }
     for other = 1, v.n do order[#order + 1] = other ~= i and other or nil end
     for _, machine in ipairs(order) do
-        local status, _, err = v:usher(machine, table.unpack(split(command)))
+        local status, _, err = v:usher(machine, table.unpack(split(command .. " --yes")))
         self.note("  machine %d: %s", machine, err)
         if status ~= 0 then return end
         if err:find "Now start the node" then

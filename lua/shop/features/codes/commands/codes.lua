@@ -31,11 +31,22 @@ local function audited(spec, count)
         count = count }
 end
 
+local function loses_balance(before, after)
+    if before.kind ~= "gift-card" or before.left <= 0 then return false end
+    local has_other_currency = before.currency ~= nil and after.currency ~= nil and after.currency ~= before.currency
+    return after.kind ~= "gift-card" or has_other_currency or after.left < before.left
+end
+
 --- Implements `set-code`, which creates or replaces a voucher, pass, gift card or access code.
 local function set_code(tx, req)
     local code, spec = code_data().normalize(req.code), spec_of(req)
     local existed = tx:get(code_data().PREFIX .. code) ~= nil
+    local before = existed and code_data().describe(tx, code)
     local stored = code_data().set(tx, req.code, spec)
+    if before and loses_balance(before, stored) and not req.yes then
+        deny { code = "CONFLICT", message = "a gift card has this code, and would lose some of its balance",
+            hint = "choose another code, or add --yes to replace the card" }
+    end
     audit.record(tx, "code", existed and "changed" or "created", masked(code), audited(spec))
     return stored
 end
@@ -184,13 +195,16 @@ return {
         description = [[Stores a code that customers can give with `--code`. The code is valid for events that belong to
             a production. For events outside productions, the code is valid only if the policy has a `codes` field. If
             the code exists, its definition is replaced. Orders that already use it keep their discount, and still count
-            toward its usage limits. To add money to a gift card, set it again with a higher amount.]],
+            toward its usage limits. To add money to a gift card, set it again with a higher amount. To lower its
+            balance, add `--yes`.]],
         args = { CODE, KIND },
-        options = TERMS,
+        options = { { "yes", "bool", help = "replace a gift card even if it loses some of its balance" },
+            table.unpack(TERMS) },
         errors = {
             BADARG = "The code or an option is invalid, or an option does not apply to this kind of code.",
             NOTFOUND = "An event does not exist.",
-            CONFLICT = "No event accepts codes, the policy declares this code, or a code in use would change its kind.",
+            CONFLICT = "No event accepts codes, the policy declares this code, a code in use would change its kind, "
+                .. "or a gift card would lose some of its balance.",
         },
         run = set_code,
         again = function(tx, req) return code_data().describe(tx, code_data().normalize(req.code)) end,
