@@ -15,6 +15,7 @@ return {
         nodes = { "a.example:6222", "b.example:6222", "c.example:6222" },
         data = "/var/lib/usher",
         secret = env "USHER_SECRET",
+        tls = "auto",
         users = {
             app = { password = env "USHER_APP_PASSWORD", access = "client" },
             admin = { password = env "USHER_ADMIN_PASSWORD", access = "admin" },

@@ -10,6 +10,7 @@ return {
             shop = { name = "The Playhouse" },
         },
         secret = env "USHER_SECRET",
+        tls = false, -- The nodes and the proxy share Docker's private network.
         users = { admin = { password = env "USHER_PASSWORD", access = "admin" } },
         login = "admin",
     },

@@ -10,6 +10,7 @@ return {
         web = { listen = "localhost:8000" }, -- HTTP; a second node on the same machine uses 8001
         -- Required if other machines can connect. Set the secret in /etc/default/usher.
         -- secret = env "USHER_SECRET",
+        -- tls = "auto",
         -- users = { admin = { password = "output of `usher config password`", access = "admin" } },
     },
 }

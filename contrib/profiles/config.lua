@@ -12,6 +12,7 @@ return {
         nodes = { "staging.example:6000" },
         data = "/var/lib/usher",
         secret = env "USHER_SECRET",
+        tls = "auto", -- For browsers, add `acme`.
         users = { admin = { password = env "USHER_ADMIN_PASSWORD", access = "admin" } },
         web = { listen = "*:8000", url = "https://staging.example" },
     },

@@ -155,6 +155,25 @@ function M.of_script(path, text, modules)
     return rows
 end
 
+--- Examines a profile.
+---@param keys table As `config show` prints it.
+---@return UpgradeRow[]
+function M.of_profile(keys)
+    local rows, web = {}, keys.web
+    local function add(kind, text) rows[#rows + 1] = { kind = kind, code = "profile", text = text } end
+    for _, problem in ipairs(keys.problems or {}) do add("finding", problem) end
+    if not web then return rows end
+    if web.guests.share == 0.25 then
+        add("notice", "web.guests.share now defaults to 0.25, so one IP address can have a quarter of an event unpaid; "
+            .. "write guests = { share = 1 } in `web` to allow all of it")
+    end
+    if not (next(keys.users or {}) or web.url or next(web.proxies or {}) or next(web.names or {})) then
+        add("notice", "the node now refuses requests through a proxy; if it has one, set `users`, `web.url` or "
+            .. "`web.proxies`")
+    end
+    return rows
+end
+
 --- Returns the findings among the rows.
 ---@param rows UpgradeRow[]
 ---@return UpgradeRow[]

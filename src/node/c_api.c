@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "base/queue.h"
 #include "node/node.h"
+#include "node/profile.h"
 #include "usher/usher.h"
 
 #define READY_PAUSE_MS 5
@@ -337,7 +338,8 @@ struct usher_node *usher_new(const struct usher_options *o, char *error, size_t 
         (void)error_set(&e, ERR_BADARG, "id %d: profile %s in %s has %zu nodes", o->id,
                         u->config.profile, u->config.file, u->config.nodes_count);
         error_hint(&e, "use a number from 0 to %zu", u->config.nodes_count - 1);
-    } else if (!choose_dir(u, o->data, u->config.nodes[o->id])) {
+    } else if (profile_check_problems(&u->config, &e) == 0 &&
+               !choose_dir(u, o->data, u->config.nodes[o->id])) {
         (void)error_set(&e, ERR_BADARG, "the data directory's path is too long");
     }
     if (e.code != 0) {

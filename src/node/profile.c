@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/address.h"
+#include "base/json_find.h"
 #include "base/mem.h"
 #include "net/outgoing.h"
 #include "net/tls/authority.h"
@@ -255,6 +256,21 @@ static int check_folder(const struct config *config, struct error *e)
                      config->lua, strerror(err));
 }
 
+int profile_check_problems(const struct config *config, struct error *e)
+{
+    struct span list;
+    if (!json_find(buf_span(&config->json), "problems", &list)) {
+        return 0;
+    }
+    struct json_scan scan;
+    json_scan_init(&scan, list);
+    const bool has_text = json_next(&scan) == JSON_LIST && json_next(&scan) == JSON_STRING;
+    const struct span first = has_text ? scan.text : list;
+    (void)error_set(e, ERR_BADARG, "%s: %.*s", config->file, (int)first.len, first.data);
+    json_scan_free(&scan);
+    return ERR_BADARG;
+}
+
 /* `is_strict` also rejects an expired certificate and a policy that does not load. */
 static int check_start(const struct config *config, bool is_strict, struct error *e)
 {
@@ -274,7 +290,8 @@ static int check_start(const struct config *config, bool is_strict, struct error
 
 int profile_check_start(const struct config *config, struct error *e)
 {
-    return check_start(config, /*is_strict=*/false, e);
+    const int code = profile_check_problems(config, e);
+    return code != 0 ? code : check_start(config, /*is_strict=*/false, e);
 }
 
 static int check_script(const struct config *config, size_t i, struct error *e)

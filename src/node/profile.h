@@ -47,4 +47,8 @@ int profile_check_secrets(const struct config *config, struct error *e);
  * `web.names` and `web.listen`. An error names the configuration key. */
 int profile_tls(const struct config *config, struct env *env, struct tls **out, struct error *e);
 
+/* Returns ERR_BADARG with the first of the problems for which no node may start with this profile
+ * (lua/node/config/profiles.lua). */
+int profile_check_problems(const struct config *config, struct error *e);
+
 #endif

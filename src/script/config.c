@@ -121,6 +121,32 @@ static int l_read_file(lua_State *L)
     return 1;
 }
 
+/* Implements locate(path), which returns the full path without links, or nil if there is none. */
+static int l_locate(lua_State *L)
+{
+    char full[PATH_MAX];
+    lua_pushstring(L, realpath(luaL_checkstring(L, 1), full));
+    return 1;
+}
+
+static int l_is_shipped(lua_State *L)
+{
+    lua_pushboolean(L, embed_find_path(luaL_checkstring(L, 1)) != NULL);
+    return 1;
+}
+
+/* Pushes a table with what lua/node/config/paths.lua needs. [-0, +1] MAY_RAISE */
+static void push_path_host(lua_State *L, const struct config_source *source)
+{
+    static const luaL_Reg host[] = { { "locate", l_locate },
+                                     { "is_shipped", l_is_shipped },
+                                     { NULL, NULL } };
+    lua_newtable(L);
+    luaL_setfuncs(L, host, 0);
+    lua_pushstring(L, source->file);
+    lua_setfield(L, -2, "file");
+}
+
 /* Runs the compiled configuration file in Lua argument 2, with the globals in argument 1. */
 static int l_call_file(lua_State *L)
 {
@@ -219,9 +245,7 @@ static void resolve_profile(lua_State *L, struct config_source *source)
 {
     lua_getfield(L, 1, "resolve");
     lua_pushvalue(L, 2);
-    lua_newtable(L);
-    lua_pushstring(L, source->file);
-    lua_setfield(L, -2, "file");
+    push_path_host(L, source);
     lua_pushstring(L, source->profile);
     lua_setfield(L, -2, "profile");
     lua_pushinteger(L, source->changes.port_shift);
@@ -299,7 +323,7 @@ static void run_file(lua_State *L, const struct config_source *source)
                                      { "read", l_read_file },
                                      { "set_boolean_metatable", l_set_boolean_metatable },
                                      { NULL, NULL } };
-    lua_newtable(L);
+    push_path_host(L, source);
     luaL_setfuncs(L, host, 0);
     lua_insert(L, CHUNK_NAME_INDEX); /* Below the name and the chunk. */
     lua_setfield(L, -3, "chunk");

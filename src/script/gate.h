@@ -31,6 +31,8 @@ bool scripts_is_copy(const struct scripts *s);
     (1ull << 44) /* It is stopped, and its archive keeps the later history. */
 /* `s` may be NULL. */
 uint64_t scripts_mandate_flags(const struct scripts *s);
+/* Returns whether one of the profile's scripts has failed to load. `s` may be NULL. */
+bool scripts_lack_one(const struct scripts *s);
 /* Tells a cluster that has just started what the built-in commands have read from its files. */
 void scripts_pass_mandate(const struct scripts *s, struct cluster *c);
 /* Tells the service, once it is attached, whether the gate stops sales. */

@@ -1,6 +1,7 @@
 --- Finds the node of a profile that `usher node` or `usher restore` acts as.
 local native = require "console.native"
 local program = require "console.program"
+local refuse_problems = require "console.machine.refuse_problems"
 
 local M = {}
 
@@ -22,6 +23,7 @@ function M.find(o, correct)
     end
     local profile = program.amending(program.as_wrong_name, native.load_profile, o.file, o.profile, shift,
         os.getenv(M.DEMO_VARIABLE) ~= nil)
+    refuse_problems(profile)
     id = id and id >= 0 and correct and correct(o, profile, id) or id
     local address = id and profile.nodes[id + 1] or program.fail("BADARG",
         ("--id %s: profile %s in %s has %d nodes"):format(o.id, profile.name, profile.file, #profile.nodes),

@@ -67,6 +67,7 @@ end
 
 local function check(o)
     local profile = load_profile(o)
+    require "console.machine.refuse_problems"(profile)
     program.amending(program.as_failure, require "console.machine.profile_check", profile)
     program.amending(program.as_failure, check_scripts, profile)
     program.say(("%s is valid: profile %s has %s")

@@ -2,7 +2,7 @@
 local types = require "node.config.types"
 
 local archive = types.with_short_form("directory or table", types.record {
-    { "dir", types.string, required = '"/var/lib/usher/archive"',
+    { "dir", types.data_path, required = '"/var/lib/usher/archive"',
         help = "The directory of the archive. Each node writes to the folder `DIR/ADDRESS`." },
     { "keep", types.retention, shown_as = "keep_ms", default = 14 * 86400000, default_text = '`"14d"`',
         show_default = true, help = "How far back a restore can go. Older files are deleted." },

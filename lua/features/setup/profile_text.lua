@@ -78,6 +78,13 @@ function M.for_trial_restore(url)
         .. ". Do not remove it.\n        backup_key ="))
 end
 
+--- Makes a trial's profile state that it has no TLS.
+---@param text string
+---@return string
+function M.without_tls(text)
+    return (text:gsub(NEW_LINE .. "secret =", NEW_LINE .. "tls = false, -- A trial has no certificate.%0", 1))
+end
+
 --- Turns a new profile into that of a staging copy. It keeps its master key, for logins and its own certificate.
 ---@param text string
 ---@return string

@@ -5,6 +5,7 @@ local calls = require "features.setup.cluster_calls"
 local crypto = require "usher.crypto"
 local files = require "console.files"
 local host = require "base.host"
+local is_loopback = require("node.config.exposure").is_loopback
 local native = require "console.native"
 local network = require "features.setup.network"
 local profile_text = require "features.setup.profile_text"
@@ -181,6 +182,8 @@ local function found(o, machine, name)
     local master, typo = recovery_key.master_key(key)
     if not master then program.fail("BADARG", typo --[[@as string]]) end
     local text = new_profile_text(o, url, name)
+    local is_local = is_loopback(machine.web) and is_loopback(machine.listen or machine.nodes[1])
+    if not (name or o.proxy or is_local) then text = profile_text.without_tls(text) end
     local secrets = { master = master, cluster = crypto.hex(crypto.random(32)), root = crypto.hex(crypto.random(24)),
         [ACME_CA] = o.acme_ca and native.read_text(o.acme_ca) }
     local profile, restored

@@ -10,13 +10,14 @@
 --- a check that would have failed without the placeholder, and a variable whose text "false" counts as true.
 ---
 --- This mechanism is frozen: add no kind of run and no warning (docs/internals/profiles.md).
+local paths = require "node.config.paths"
 local types = require "node.config.types"
 local watched_operators = require "node.config.watched_operators"
 
 local M = {}
 
 --- What C provides (src/script/config.c).
----@class ConfigHost
+---@class ConfigHost: PathHost
 ---@field text string The file's source.
 ---@field chunk function The compiled file.
 ---@field chunk_name string
@@ -89,6 +90,10 @@ local PRESENT = "1" -- It is also a number.
 --- The path from which `file` has read each text.
 ---@type table<string, string>
 M.path_of = {}
+
+--- The problems of the files that exist only from the current folder.
+---@type string[]
+M.misplaced = {}
 
 local function first_unset(...)
     for i = 1, select("#", ...) do
@@ -180,7 +185,13 @@ end
 --- Returns a function that reads each file only once, so that all runs see the same text.
 local function new_reader(host)
     local known = {}
-    local function read(path)
+    local function read(written)
+        local path = paths.placed(host, written)
+        local found = not host.locate(path) and host.locate(written)
+        if found then -- The profile still loads, so that one check can name all its problems.
+            table.insert(M.misplaced, ("file %q: %s"):format(written, paths.misplaced(found, path)))
+            path = written
+        end
         local text, why, is_absent = host.read(path)
         if not text then return nil, why, is_absent end
         if text:find("\0", 1, true) then return nil, "it is not a text file" end

@@ -1,8 +1,10 @@
 --- Validates the profiles that a configuration file returns and resolves one of them for the node.
 --- Errors are raised as `{ path = , message = }`, where `path` is the full path of the key.
 local contains = require("base.collections").contains
+local exposure = require "node.config.exposure"
 local feature_files = require "base.feature_files"
 local missing_values = require "node.config.missing_values"
+local paths = require "node.config.paths"
 local profile_keys = require "node.config.keys"
 local shared_settings = require "node.config.shared_settings"
 local types = require "node.config.types"
@@ -42,6 +44,8 @@ local function key_named(table_type, name)
         if key[1] == name then return key end
     end
 end
+
+local guests_type = assert(key_named(assert(key_named(profile_type, "web"))[2], "guests"))[2]
 
 -- Validates a configuration profile in its short form, which is just a list of node addresses.
 local function check_short_profile(name, list)
@@ -109,31 +113,30 @@ local function find_refilled(own, inherited, prefix)
     end
 end
 
-local function add_dropped(paths, own, inherited, prefix)
+local function add_dropped(dropped, own, inherited, prefix)
     for _, key in ipairs(sorted_keys(inherited)) do
         if own[key] == nil then
-            paths[#paths + 1] = prefix and prefix .. key
+            dropped[#dropped + 1] = prefix and prefix .. key
         elseif can_merge(own[key], inherited[key]) then
-            add_dropped(paths, own[key], inherited[key], (prefix or "") .. key .. ".")
+            add_dropped(dropped, own[key], inherited[key], (prefix or "") .. key .. ".")
         end
     end
-    return paths
+    return dropped
 end
 
---- Returns a warning for the profile, and for each of its bases, that replaces a table and so loses inherited keys.
-local function inheritance_warnings(profiles, name)
-    local warnings, given = {}, profiles[name]
+--- Returns a problem for the profile, and for each of its bases, that loses or inherits keys without saying so.
+local function inheritance_problems(profiles, name)
+    local problems, given = {}, profiles[name]
     while profiles[given.extends] do
         local dropped = given.merge == nil and add_dropped({}, given, inherited_source(profiles, given.extends)) or {}
-        warnings[#warnings + 1] = dropped[1] and ("the profile %s does not inherit %s from %s, because it replaces "
-            .. "the whole table; set merge = true to inherit, or merge = false if this is intended")
-            :format(name, table.concat(dropped, ", "), given.extends)
+        problems[#problems + 1] = dropped[1] and ("%s.merge: is missing; write merge = true to inherit %s from %s, or "
+            .. "merge = false to replace whole tables"):format(name, table.concat(dropped, ", "), given.extends)
         local refilled = given.merge and find_refilled(given, inherited_source(profiles, given.extends), "")
-        warnings[#warnings + 1] = refilled and ("the profile %s inherits all of %s from %s, because {} is merged with "
-            .. "it; write false to remove it"):format(name, refilled, given.extends) or nil
+        problems[#problems + 1] = refilled and ("%s.%s: {} would inherit all of it from %s; write false to remove it, "
+            .. "or leave it out to inherit it"):format(name, refilled, given.extends) or nil
         name, given = given.extends, profiles[given.extends]
     end
-    return warnings
+    return problems
 end
 
 -- Validates the profile called `name`, and returns it with the keys that it inherits through `extends`. `seen` is the
@@ -390,8 +393,7 @@ local function reloaded_profile(fresh, options, out)
     return running
 end
 
----@class ResolveOptions
----@field file string
+---@class ResolveOptions: PathHost
 ---@field profile string
 ---@field port_shift integer
 ---@field demo boolean
@@ -402,7 +404,8 @@ end
 ---@field unseal? function Opens a stored secret. If it is set, `profiles` has the stored settings for `running`.
 
 --- Validates all profiles, and returns the one that options.profile names, with short forms expanded and defaults
---- filled in.
+--- filled in. What only keeps a node from starting is listed as `problems` in the JSON, so that clients and
+--- `usher upgrade check` can still use the profile.
 ---@param profiles any The value that the configuration file returned.
 ---@param options ResolveOptions
 ---@return table profile
@@ -412,11 +415,11 @@ end
 ---@return string limits The limits for guests, for hashing.
 function M.resolve(profiles, options)
     local profile, quote = options.unseal and running_profile(options), options.quote
-    local differences, warnings, missing_inputs = { reloaded = {}, need_restart = {} }, {}, {}
+    local differences, problems, missing_inputs = { reloaded = {}, need_restart = {} }, {}, {}
     if not profile then
         profile, missing_inputs = select_profile(profiles, options.profile)
-        warnings = inheritance_warnings(profiles, options.profile)
-        table.move(missing_inputs, 1, #missing_inputs, #warnings + 1, warnings)
+        problems = inheritance_problems(profiles, options.profile)
+        table.move(missing_values.misplaced, 1, #missing_values.misplaced, #problems + 1, problems)
         add_former_keys(profile, options.read)
         if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end
         if profile.acme then require("features.certificates.profile").expand(options.profile, profile) end
@@ -433,6 +436,17 @@ function M.resolve(profiles, options)
     if profile.peers_file and not options.unseal then
         add_peers(profile.nodes, options.read(profile.peers_file) or "")
     end
+    -- Neither the places of the paths nor the default for guests is in the hashes, which all releases must agree on.
+    paths.place_all(options, profile_type, options.profile, profile, problems)
+    if profile.web then profile.web.guests = with_defaults(guests_type, profile.web.guests or {}) end
+    if options.unseal then
+        problems = {}
+    else
+        -- A reload keeps the running `tls`, so only the next start can judge it.
+        local declines_tls = options.running ~= nil or inherited_source(profiles, options.profile).tls == false
+        exposure.check(options.profile, profile, declines_tls, problems)
+        if options.running and problems[1] then fail("", "%s", problems[1]) end
+    end
     local after_settings = {}
     for _, feature in ipairs(options.demo and feature_files.load "config" or {}) do
         after_settings[#after_settings + 1] = feature.for_demo and feature.for_demo(profile)
@@ -448,13 +462,14 @@ function M.resolve(profiles, options)
     end
     for _, finish in ipairs(after_settings) do finish() end
     local resolved = with_defaults(types.record(profile_keys), profile)
-    resolved.stored, resolved.granted, resolved.warnings = stored, granted, warnings
+    resolved.stored, resolved.granted, resolved.warnings = stored, granted, missing_inputs
     resolved.missing_inputs = missing_inputs
     resolve_keys(resolved)
     resolved.profile, resolved.file, resolved.settings = options.profile, options.file, settings
     -- `source` is the profile as Lua source text. A later reload passes it back in `options.running`.
     resolved.source, resolved.reloaded, resolved.need_restart = source, differences.reloaded, differences.need_restart
-    local json = ('{"profile":%s,"file":%s,%s%s}'):format(quote(options.profile), quote(options.file),
+    local listed = problems[1] and ('"problems":%s,'):format(to_json(types.list(types.string), problems, quote)) or ""
+    local json = ('{"profile":%s,"file":%s,%s%s%s}'):format(quote(options.profile), quote(options.file), listed,
         options.demo and '"demo":true,' or "", json_members(profile_keys, profile, quote))
     local users = source_of(resolved.users)
     local limits = source_of(resolved.web and resolved.web.guest_limits) .. guests_source

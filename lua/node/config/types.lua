@@ -11,6 +11,9 @@ local M = {}
 ---@field kind? "record"|"list"|"map"
 ---@field keys? ConfigKey[] The keys of a record.
 ---@field item? ConfigType The type of the items of a list or map.
+---@field is_path? boolean A relative value starts at the profile's folder (node/config/paths.lua).
+---@field is_written? boolean The node writes to the path.
+---@field may_be_shipped? boolean The path may name a policy or a script that is built in.
 ---@field written_as? ConfigType The type of the table in the file, if `check` converts that to another kind.
 
 ---@class ConfigKey
@@ -105,6 +108,13 @@ M.string = {
         return value
     end,
 }
+
+---@type ConfigType
+M.path = { name = "path", check = M.string.check, is_path = true }
+---@type ConfigType
+M.data_path = { name = "path", check = M.string.check, is_path = true, is_written = true }
+---@type ConfigType
+M.code_path = { name = "path", check = M.string.check, is_path = true, may_be_shipped = true }
 
 --- Returns a configuration type that accepts a string if it matches `valid`, which is a pattern or a predicate.
 ---@param name string A noun, such as "origin".
@@ -268,10 +278,10 @@ M.retention = {
 }
 
 --- The key `ca` of a table that describes a server. `config show` prints only SHOWN_CA.
-M.CA = { "ca", M.string, per_node = true, show = false, default_text = "the system's certificate authorities",
+M.CA = { "ca", M.path, per_node = true, show = false, default_text = "the system's certificate authorities",
     example = '"/etc/usher/ca.pem"',
     help = "A PEM file with the certificate authority to trust when connecting to this server." }
-M.SHOWN_CA = { "ca", M.string, per_node = true, default_text = M.CA.default_text,
+M.SHOWN_CA = { "ca", M.path, per_node = true, default_text = M.CA.default_text,
     example = M.CA.example, help = M.CA.help }
 
 -- The type of a backup key or master key. The encryption key is derived from it with a fast hash, so it must be too

@@ -25,24 +25,16 @@ describe("behind a proxy", function()
             end)
         end
 
-        it("is not admin when any header shows a proxy", function()
+        it("is refused when any header shows a proxy that the profile does not expect", function()
             open()
             assert.equal("admin", access())
             for _, line in ipairs { "X-Forwarded-Proto: https", "X-Forwarded-Host: localhost", "x-forwarded-port: 443",
                 "X-FORWARDED-ANYTHING: 1", "X-Forwarded-Prefix;", "X-Real-IP: 127.0.0.1", "Forwarded: proto=https",
                 "CF-Connecting-IP: 10.0.0.1", "True-Client-IP: 10.0.0.1" } do
-                assert.equal("public", access("-H", line), line)
+                assert.equal(421, (web:post(1, "/v1/whoami", {}, "-H", line)), line)
             end
             -- The browser is at another address than the one in Host, so something has rewritten Host.
             assert.equal("public", access("-H", "Sec-Fetch-Site: same-origin", "-H", "Origin: https://tickets.example"))
-        end)
-
-        it("is the subject of a warning at start-up while an unmarked proxy would make it admin", function()
-            open()
-            assert.matches("warn[^\n]*reverse proxy", c.nodes[1].process:output())
-            c:close()
-            open 'proxies = { "10.0.0.7" }'
-            assert.not_matches("warn[^\n]*reverse proxy", c.nodes[1].process:output())
         end)
     end)
 

@@ -183,11 +183,11 @@ describe("HTTP", function()
             return count
         end
         assert.equal(2021, count_events())
-        assert.equal(2020, count_events("-H", "Via: 1.1 proxy")) -- Proxied requests do not get local admin access.
+        assert.equal(2020, count_events("--http1.0")) -- HTTP/1.0 does not get local admin access.
     end)
 
     it("accepts API keys until they are revoked", function()
-        local stranger = { "-H", "Via: 1.1 proxy" } -- Proxied requests do not get local admin access.
+        local stranger = { "--http1.0" } -- HTTP/1.0 does not get local admin access.
         local function ask(i, key, command, arguments)
             return web:post(i, "/v1/" .. command, arguments or {}, "-H", "Authorization: Bearer " .. key,
                 table.unpack(stranger))

@@ -38,12 +38,15 @@ describe("the profile", function()
             return status == 0 and json.decode(out).web, err
         end
 
-        it("replaces a table, and warns about the keys that it loses", function()
-            local web, err = show 'web = { listen = "b:2", shop = { colour = "#222222" } }'
-            assert.same({ "b:2" }, { web.listen, web.shop.name })
-            assert.matches("^warning: the profile default does not inherit web.names, web.shop.name from middle", err)
-            assert.equal("", select(2, show 'merge = false, web = { listen = "b:2" }'))
-            assert.equal("", select(2, show 'data = "d"'))
+        it("must say whether it replaces a table that has other keys", function()
+            local function check(keys)
+                show(keys)
+                return select(3, process.run { cluster.usher, "config", "check", "--file", dir .. "/config.lua" })
+            end
+            assert.matches("^BADARG .*default.merge: .* inherit web.names, web.shop.name from middle",
+                check 'web = { listen = "b:2", shop = { colour = "#222222" } }')
+            assert.equal("", check 'merge = false, web = { listen = "b:2" }')
+            assert.equal("", check 'data = "d"')
         end)
 
         it("merges tables but not lists, and validates the result", function()

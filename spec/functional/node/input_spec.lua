@@ -99,15 +99,15 @@ describe("bad options and configuration", function()
 
     it("shows every key of a profile except secrets", function()
         local path = dir .. "/long.lua"
-        cluster.write(path, [[return { default = { nodes = { "a:1" }, data = "d", policy = "p", lua = "l",
-            scripts = { "s" }, secret = "hush", users = { app = { password = "hush", access = "admin" } },
+        cluster.write(path, [[return { default = { nodes = { "a:1" }, data = "/d", policy = "/p", lua = "/l",
+            scripts = { "/s" }, secret = "hush", users = { app = { password = "hush", access = "admin" } },
             election_timeout_ms = 700, snapshot_bytes = 70000, script_memory_bytes = 1048577,
             script_instructions = 1000001, script_file_bytes = 4097 } }]])
         local status, out, err = usher("config", "show", "--file", path, "-w", "json")
         assert.equal(0, status, err)
         assert.is_nil(out:find("hush", 1, true))
         local shown = json.decode(out)
-        assert.same({ "a:1", "d", "p", "l", "s", true, "admin", 700, 70000, 1048577, 1000001, 4097 },
+        assert.same({ "a:1", "/d", "/p", "/l", "/s", true, "admin", 700, 70000, 1048577, 1000001, 4097 },
             { shown.nodes[1], shown.data, shown.policy, shown.lua, shown.scripts[1], shown.secret,
               shown.users.app.access, shown.election_timeout_ms, shown.snapshot_bytes, shown.script_memory_bytes,
               shown.script_instructions, shown.script_file_bytes })

@@ -35,7 +35,7 @@ describe("with a resolver that does not know localhost", function()
         local port = cluster.free_port()
         local own = shim.new { n = 1, start = false }
         own:faults(1, "resolve 127.0.1.1 box.invalid\n")
-        cluster.write(own.config, ([[return { default = { nodes = { "box.invalid:%d" }, data = %q,
+        cluster.write(own.config, ([[return { default = { nodes = { "box.invalid:%d" }, data = %q, tls = false,
             secret = "a secret of the test", users = { ops = { password = "a word", access = "admin" } } } }]])
             :format(port, own.dir))
         own.nodes[1].port = port

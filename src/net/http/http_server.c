@@ -126,11 +126,6 @@ int http_new(const struct http_options *o, struct http **out, struct error *e)
     h->exchange_cleanup = on_exchange_cleanup;
     h->end = (struct env_defer){ .cb = on_end, .arg = h };
     o->env->ops->timer_start(h->sweep, SWEEP_MS);
-    if (guard_trusts_local(h)) {
-        log_warn(
-            "without `users`, local HTTP clients are admin: set `web.proxies` or `users` before "
-            "you put a reverse proxy in front");
-    }
     *out = h;
     return 0;
 }

@@ -21,6 +21,7 @@
 #include "sandbox/chunks.h"
 #include "sandbox/load_text.h"
 #include "sandbox/lua_json.h"
+#include "script/gate.h"
 #include "script/hooks/hooks.h"
 #include "script/tasks/task.h"
 
@@ -353,6 +354,16 @@ int files_load(struct scripts *s, const char *const *paths, struct error *e)
 }
 
 void files_free(struct scripts *s) { script_files_free(s->files, s->files_count); }
+
+bool scripts_lack_one(const struct scripts *s)
+{
+    for (size_t i = 0; s != NULL && i < s->files_count; i++) {
+        if (s->files[i].vm == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
 
 uint64_t scripts_hash(const struct scripts *s)
 {

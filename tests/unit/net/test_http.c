@@ -240,9 +240,6 @@ static void test_proxies_and_other_origins_are_not_admin(void **state)
     EXPECT(f, EMPTY_POST("/v1/manage", "Origin: http://localhost:8000\r\n"), "200 ");
     EXPECT_REMOTE(f, EMPTY_POST("/v1/manage", ""), "401 ", "NOAUTH");
     static const char *const untrusted[] = {
-        "Forwarded: for=10.0.0.1\r\n",
-        "X-Forwarded-For: 127.0.0.1\r\n",
-        "Via: 1.1 proxy\r\n",
         "Sec-Fetch-Site: cross-site\r\n",
         "Sec-Fetch-Site: same-site\r\n",
         "Origin: http://localhost:9000\r\n",
@@ -256,8 +253,9 @@ static void test_proxies_and_other_origins_are_not_admin(void **state)
                        untrusted[i]);
         EXPECT(f, text, "HTTP/1.1 40", "\"code\":\"NO");
     }
-    EXPECT(f, EMPTY_POST("/v1/tell", "Via: 1.1 proxy\r\n"),
-           "200 "); /* Public commands still work. */
+    EXPECT(f, EMPTY_POST("/v1/manage", "Forwarded: for=10.0.0.1\r\n"), "421 ");
+    EXPECT(f, EMPTY_POST("/v1/manage", "X-Forwarded-For: 127.0.0.1\r\n"), "421 ");
+    EXPECT(f, EMPTY_POST("/v1/tell", "Via: 1.1 proxy\r\n"), "421 ");
     EXPECT(f, "POST /v1/tell HTTP/1.1\r\n" HOST "Content-Length: 0\r\n\r\n", "415 ");
     EXPECT(f,
            "POST /v1/tell HTTP/1.1\r\n" HOST

@@ -82,13 +82,16 @@ local function of_profile(o)
     if problem and problem.code == "NOTFOUND" and not (o.file or o.profile) then
         return { check.row("notice", "profile", "none was found, so none was checked; name it with --file") }
     end
-    local _ <close> = profile and profile.handle
-    problem = problem or select(2, program.try(require "console.machine.profile_check", profile))
-    if problem then
-        local text = problem.hint and problem.hint ~= "" and problem.message .. "; " .. problem.hint or problem.message
-        return { check.row("finding", "profile", text) }
+    local function finding(failure)
+        local has_hint = failure.hint and failure.hint ~= ""
+        return check.row("finding", "profile", has_hint and failure.message .. "; " .. failure.hint or failure.message)
     end
-    return of_node_scripts(host.json.decode(profile.json).scripts or {})
+    if problem then return { finding(problem) } end
+    local _ <close> = profile.handle
+    local keys = host.json.decode(profile.json)
+    local rows = check.of_profile(keys)
+    problem = select(2, program.try(require "console.machine.profile_check", profile))
+    return program.join(rows, problem and { finding(problem) } or of_node_scripts(keys.scripts or {}))
 end
 
 local function print_lines(rows)

@@ -1,7 +1,6 @@
 --- Changes a profile for `usher demo`:
 --- - Enables the test payment provider. A plugin secret acts as the switch.
 --- - Removes the mail settings. Another secret makes the mail plugin store mails instead of sending them.
---- - Sets a default limit on unpaid seats per IP address (`web.guests`).
 --- - Names a shop that has no name.
 local function for_demo(profile)
     profile.mail, profile.plugins = nil, profile.plugins or {}
@@ -11,7 +10,6 @@ local function for_demo(profile)
         profile.plugins[name] = { secrets = { { name = "usher.mailbox", value = "keep mails in the mailbox" } } }
     end
     local web = profile.web
-    if web then web.guests = web.guests or { share = 0.25 } end
     if not web or web.shop ~= nil or next(profile.users or {}) then return nil end
     return function()
         web.shop = web.shop or {}

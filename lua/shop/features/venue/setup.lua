@@ -44,7 +44,7 @@ end
 return {
     site = "shop",
     profile_note = "The venue, mail, payments and backups are set on the staff page.",
-    web = "shop = true, guests = { share = 0.25 }",
+    web = "shop = true",
     trial = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }, -- Only for a trial.',
     after_restore = "`usher reconcile --refund` then refunds the buyers whose orders were lost.",
     welcome = welcome,

@@ -16,7 +16,7 @@ describe("HTTP", function()
         local _, settings = web:get(2, "/shop/settings")
         local other = "http://localhost:%d"
         assert.same({ other:format(web.port), other:format(web.port + 2) }, settings.nodes)
-        _, settings = web:get(2, "/shop/settings", "-H", "Via: 1.1 proxy")
+        _, settings = web:get(2, "/shop/settings", "--http1.0")
         assert.same({}, settings.nodes)
     end)
 end)

@@ -5,7 +5,7 @@ local cluster = require "spec.support.cluster"
 local curl = require "spec.support.curl"
 local process = require "spec.support.process"
 
-local PROFILE = 'web = { listen = "localhost:%d", proxies = { "127.0.0.1", "::1" }, guests = { share = 0.25 },'
+local PROFILE = 'web = { listen = "localhost:%d", proxies = { "127.0.0.1", "::1" }, guests = {},'
     .. " guest_limits = { mails = 2, holds = 5 } }"
 local HOARDER, OTHER = "203.0.113.7", "203.0.113.8"
 
@@ -96,12 +96,6 @@ describe("web.guests", function()
                 assert.equal("BUSY", post(node, "203.0.113.9", route, {}).code)
             end
         end
-    end)
-
-    it("is reported by doctor", function()
-        local rows = {}
-        for _, row in ipairs(c:json(1, "doctor")) do rows[row.check] = row end
-        assert.matches("25% of an event", rows.guests.text, 1, true)
     end)
 
     it("keeps its counts when the leader fails, and writes no address to disk", function()

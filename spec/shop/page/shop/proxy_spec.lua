@@ -14,7 +14,8 @@ describe("the shop behind nginx", function()
     local c, proxy, port, env
 
     local function open(n, url, keys)
-        c = theatre.open { n = n, new = shim.new, web = 'files = "spec/data/looks", ' .. (keys or ""),
+        c = theatre.open { n = n, new = shim.new,
+            web = ("files = %q, %s"):format(require("luv").cwd() .. "/spec/data/looks", keys or ""),
             shop = 'logo = "/page/logo.svg"' }
         theatre.show(c, "1", "The Seagull", "2086-01-15T19:30:00Z", json.encode(theatre.hall()))
         local faults, peers = {}, {}

@@ -9,7 +9,7 @@ local shim = require "spec.support.shim"
 
 local PROFILE = [[
     users = { owner = { password = "stage door", access = "admin" } },
-    web = { listen = "localhost:%d", url = "http://localhost:%d", files = "src/shop/page",
+    web = { listen = "localhost:%d", url = "http://localhost:%d", files = "../../../src/shop/page",
         shop = { name = "The Playhouse", time_zone = "Europe/London" } },
     mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" },
     plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }]]

@@ -330,9 +330,6 @@ int problem_status(const struct error *e, bool has_key);
  * response has already been sent, or if the credentials are still being checked in the
  * background. */
 bool guard_accepts(struct http_exchange *x);
-/* Returns true if the configuration gives local clients admin access without a login. That is the
- * case if the profile has no users and sets none of `web.names`, `web.proxies` and `web.url`. */
-bool guard_trusts_local(const struct http *h);
 
 /* http_login.c */
 /* Authenticates the request. Returns false if the request was rejected, or if a background job

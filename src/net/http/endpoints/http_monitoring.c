@@ -106,6 +106,9 @@ void monitoring_ready(struct http_exchange *x)
         if ((scripts_mandate_flags(h->o.scripts) & MANDATE_REPLACED) != 0) {
             put_reason(&reasons, "another cluster has replaced this one");
         }
+        if (scripts_lack_one(h->o.scripts)) {
+            put_reason(&reasons, "a node script does not load; `usher doctor` names it");
+        }
         if (cluster_draining(c)) {
             put_reason(&reasons, "this node is draining before a restart");
         }

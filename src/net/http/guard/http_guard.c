@@ -7,7 +7,8 @@
  *   - A request that changes something must be JSON, which an HTML form cannot send. It must come
  *     from a page of this node, from an origin in `web.origins`, or from a client that is not a web
  *     page, such as curl.
- *   - A client is not admin if it came through a proxy or from another site's page.
+ *   - A request with a proxy's header is refused, so that a proxy is useless until the profile
+ *     names it. A client is not admin if it uses HTTP/1.0 or comes from another site's page.
  *   - A proxy may leave no trace in a request. So no client is admin if the profile has a
  *     setting for a public node (`web.proxies`, `web.names` or `web.url`).
  *
@@ -158,7 +159,9 @@ static bool is_write_request(const struct http_exchange *x)
 
 /* ---- The decision ---------------------------------------------------------------------------- */
 
-bool guard_trusts_local(const struct http *h)
+/* Returns true if the configuration gives local clients admin access without a login. That is the
+ * case if the profile has no users and sets none of `web.names`, `web.proxies` and `web.url`. */
+static bool trusts_local(const struct http *h)
 {
     const struct config_web *web = h->o.web;
     bool has_names = web != NULL && web->names != NULL && web->names[0] != NULL;
@@ -171,7 +174,7 @@ bool guard_trusts_local(const struct http *h)
 static bool is_local_admin(const struct http_exchange *x)
 {
     struct span origin = get_header(x, "origin");
-    return guard_trusts_local(x->conn->server) && x->conn->peer.local && !proxy_detected(x) &&
+    return trusts_local(x->conn->server) && x->conn->peer.local && !proxy_detected(x) &&
            (origin.data == NULL || origin_is_own(x, origin));
 }
 
@@ -223,6 +226,12 @@ bool guard_accepts(struct http_exchange *x)
     }
     if (origin_listed) {
         put_cors(x, origin);
+    }
+    /* Health checks and benchmarks also use HTTP/1.0. */
+    if (trusts_local(x->conn->server) && !x->in.version_1_0 && proxy_detected(x)) {
+        respond_error(x, 421, ERR_NOPERM, "set `users`, `web.url` or `web.proxies` in the profile",
+                      "this node trusts local clients without a login, so it serves no proxy");
+        return false;
     }
     if (!is_known_host(x)) {
         respond_error(x, 421, ERR_NOPERM, "add it to `web.names` in the profile",

@@ -1,5 +1,5 @@
 --- The checks of `doctor` that the shipped plugins are up to date, that buyers get their mails and languages, and
---- that guests cannot hoard seats.
+--- that no proxy uses up the limits for guests.
 -- luacheck: read globals now usher
 local disabled = require "features.shop_checks.node.disabled"
 local pdf_check = require "features.shop_checks.node.pdf_check"
@@ -62,30 +62,6 @@ local function check_languages(view)
     return rows
 end
 
---- Returns a true value if the "host:port" address can be reached only from this machine.
-local function is_loopback(address)
-    return address:find "^localhost:" or address:find "^127%." or address:find "^%[::1%]"
-end
-
---- Returns the `doctor` row about `web.guests`, which limits the seats that one IP address can take without paying.
---- Returns nil if the shop is disabled. A missing limit is a warning only if the shop appears to be public: the profile
---- sets a URL, proxies or host names, or the HTTP listener is not on a loopback address.
-local function check_guests(view)
-    local profile = view.node.config()
-    local web = profile.web
-    if not web or web.shop == false then return nil end
-    -- If the profile defines users, the shop is disabled by default.
-    if web.shop == nil and next(profile.users or {}) then return nil end
-    if web.guests then
-        return row("guests", "ok", ("one address can have %g%% of an event without paying, or %d seats if that is more")
-            :format(web.guests.share * 100, web.guests.seats))
-    end
-    local is_public = web.url or next(web.proxies or {}) or next(web.names or {}) or not is_loopback(web.listen)
-    return row("guests", is_public and "warn" or "ok", "one address can hold all seats of a small event",
-        "before the shop is public, set web.guests = { share = 0.25 } (docs/sell/high-demand.md)",
-        is_public and GUESTS_GRACE_MINUTES or nil)
-end
-
 --- Warns for a day after a private address has reached a limit, because it probably stands for many buyers.
 local function check_addresses(view)
     local status = view.status
@@ -96,5 +72,4 @@ local function check_addresses(view)
         GUESTS_GRACE_MINUTES)
 end
 
-return { order = 79, check_outdated, check_mailer, check_relay, check_languages, check_guests, check_addresses,
-    pdf_check.check }
+return { order = 79, check_outdated, check_mailer, check_relay, check_languages, check_addresses, pdf_check.check }
