@@ -142,6 +142,11 @@ local function tolerating_lag(profile)
     return (profile:gsub("%f[%w_]web = {", "%0 capacity = {},"):gsub("%f[%w_]capacity = {", "%0 lag_ms = 60000,"))
 end
 
+--- Lets the guests have all seats, unless the profile limits them, because all of a spec's guests share one address.
+local function without_share(profile)
+    return profile:find "%f[%w_]guests = " and profile or (profile:gsub("%f[%w_]web = {", "%0 guests = { share = 1 },"))
+end
+
 local function create(options)
     local self = setmetatable({ dir = M.directory(), nodes = {}, n = options.n or 3, env = options.env,
         files = options.files }, Cluster)
@@ -153,7 +158,7 @@ local function create(options)
     end
     self.config = self.dir .. "/config.lua"
     local profile = options.profile or ""
-    if not options.program then profile = tolerating_lag(profile) end -- The oldest releases lack the key.
+    if not options.program then profile = without_share(tolerating_lag(profile)) end -- The oldest releases lack both.
     write(self.config, ("return { default = { nodes = { %s }, data = %q, %s } }\n"):format(
         table.concat(list, ", "), self.dir, profile))
     if options.start ~= false then
