@@ -6,15 +6,18 @@ local shops = require "spec.support.shop"
 
 describe("a profile", function()
     local dir
-    setup(function() dir = cluster.directory() end)
+    setup(function() dir = require("luv").fs_realpath(cluster.directory()) end)
     teardown(function() os.execute("rm -rf '" .. dir .. "'") end)
 
-    --- Returns the profile `name` of a file with this text, or nil, and what the command has complained of.
+    --- Returns the profile `name` of a file with this text, or nil, and what the command has complained of. Its `data`
+    --- is given as the file has it.
     local function show(text, name, env)
         cluster.write(dir .. "/config.lua", text)
         local status, out, err = process.run({ cluster.usher, "config", "show", name, "--file", dir .. "/config.lua",
             "-w", "json" }, { env = env })
-        return status == 0 and json.decode(out) or nil, err
+        local profile = status == 0 and json.decode(out) or nil
+        if profile then profile.data = profile.data ~= dir .. "/data" and profile.data:sub(#dir + 2) or nil end
+        return profile, err
     end
 
     local function with_data(expression)

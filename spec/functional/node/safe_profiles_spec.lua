@@ -67,7 +67,7 @@ describe("a profile", function()
         write 'nodes = { "localhost:1" }'
         for _, place in ipairs { dir, dir .. "/site" } do
             os.execute(("mkdir -p '%s/data/default/localhost:1'"):format(place))
-            local status, _, err = usher "node --no-console"
+            local status, _, err = usher "node --id 0 --no-console"
             assert.equal(1, status)
             assert.matches(("means %s/site/data, and not %s/data "):format(dir, dir), err, 1, true)
         end

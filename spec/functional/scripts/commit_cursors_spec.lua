@@ -36,7 +36,7 @@ describe("a script's commit handler", function()
 
     local function gap_of(name)
         for _, script in ipairs(c:must(1, "scripts")) do
-            if script.script == ("%s/%s.lua"):format(dir, name) then return script.gap end
+            if script.script == require("luv").fs_realpath(("%s/%s.lua"):format(dir, name)) then return script.gap end
         end
     end
 

@@ -71,7 +71,7 @@ describe("node scripts", function()
     local c
     local hooks
     setup(function()
-        local dir = cluster.directory()
+        local dir = require("luv").fs_realpath(cluster.directory())
         hooks = dir .. "/hooks.lua"
         cluster.write(hooks, HOOKS)
         c = cluster.new { profile = ("scripts = { %q, %q }, script_file_bytes = 1048576, snapshot_bytes = 65536, " ..
