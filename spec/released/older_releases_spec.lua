@@ -45,7 +45,7 @@ local function check_upgrade(c)
     c:start(1)
     c:start(3)
     sell(c, 3, "A4")
-    assert.equal(OLDEST_PEER.feature_level, c:must(c:leader(), "status").feature_level)
+    assert.equal(releases.current_level, c:must(c:leader(), "status").feature_level)
     local order = c:must(3, "book", "1", "bob", "A5").order
     assert.is_string(c:must(3, "tickets", order).tickets[1].code)
     c:start(2)

@@ -150,7 +150,7 @@ local SHOWN_FRAMES = { out = true, progress = true }
 
 local function run_script(connection, name, args)
     local script = run_options.attach({ words = { name }, passed = {}, yes = true, again = true },
-        { name = name, text = host.source(name), args = args })
+        { name = name, text = assert(host.source(name)), args = args })
     local status, problem = connection:run_script(script,
         { on_frame = function(kind, text) if SHOWN_FRAMES[kind] then io.stderr:write(text) end end })
     if status ~= 0 then error(problem or { code = "INTERNAL", message = name .. " has failed" }) end
