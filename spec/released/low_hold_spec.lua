@@ -152,6 +152,7 @@ it("raises the level after `init --restore` of a store that is held at level 5",
     local out = m:init("--restore", store.url, "--recovery-key", key)
     assert.matches("Restored 2 orders.*held at 5.*%-%-raise%-level", out)
     m:start("node", "--id", "0", "--no-console", "--raise-level")
+    process.wait_for("open sales", 30, function() return m:run "reopen-sales" == 0 end)
     process.wait_for("a sale", 30, function() return m:run("book", "1", "ann", "A3", "--request", "A3") == 0 end)
     assert.same({ level = 9, supported = releases.current_level, held = true }, m:must "feature-level")
 end)

@@ -89,6 +89,7 @@ describe("a lost server", function()
     it("was rebuilt on a spare machine as a trial, and has sold more since", function()
         local spare, out = rebuild(2)
         assert.matches("Restored 6 orders.*is a copy", out)
+        spare:must "reopen-sales"
         spare:must("book", "jazz-1", "eve", "A50")
         wait_for_doctor(spare, "\ncopy,warn,")
         spare:stop()
@@ -115,6 +116,8 @@ describe("a lost server", function()
         assert.matches(("Restored %d orders"):format(#sold), out)
         for _, order in ipairs(sold) do assert.equal("booked", m:must("order", order).status) end
         assert.not_matches('"over"', select(2, m:run("production", "jazz", "-w", "json")))
+        assert.equal("closed", m:must("event", "jazz-1").status)
+        m:must "reopen-sales"
         m:must("hold", "jazz-1", "zoe", "A50")
         m:must("jobs", "resume")
         for _, check in ipairs { "offsite", "certificate", "clock" } do wait_for_doctor(m, "\n" .. check .. ",ok") end
