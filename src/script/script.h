@@ -139,9 +139,6 @@ void scripts_restored(struct scripts *s, const struct store *store);
 /* Fires the `policy` hook after the policy `version` has become active on this node. s->policy
  * holds the previous version until this function updates it. */
 void scripts_policy(struct scripts *s, uint32_t version);
-/* Records, for `doctor`, that a client resent a write without a request ID after losing its
- * connection. */
-void scripts_resent(struct scripts *s);
 /* Stores a JSON list of files for the `purge` command to report. That command removes erased
  * personal data from disk, but leaves the listed files, such as backups, in place. */
 void scripts_kept_files(struct scripts *s, struct span list);

@@ -27,9 +27,6 @@ struct scripts {
     enum gate gate;
     struct mandate mandate;
     uint64_t mandate_flags; /* MANDATE_* of script/gate.h. */
-    /* How often clients have resent a write without a request ID, and the wall time at which that
-     * last happened. */
-    uint64_t resent, resent_ms;
     /* The private IP address that last reached a limit, and the wall time of that, or 0. */
     char limited_address[sizeof "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"];
     uint64_t limited_ms;

@@ -218,9 +218,3 @@ void scripts_kept_files(struct scripts *s, struct span list)
     mem_free(s->kept_files);
     s->kept_files = mem_strndup(list.data, list.len);
 }
-
-void scripts_resent(struct scripts *s)
-{
-    s->resent++;
-    s->resent_ms = s->env->ops->wall_ms(s->env);
-}

@@ -234,7 +234,21 @@ describe("clients that retry automatically", function()
         assert.equal(best(), best())
     end)
 
-    it("are reported in the log if they send no request IDs", function()
+    it("are refused at any node if a library's first write would repeat a sale", function()
+        local function library(i)
+            local client = login(i, "plain")
+            assert(client:call("CLIENT", "SETINFO", "LIB-NAME", "redis-py"))
+            finally(function() client:close() end)
+            return client
+        end
+        local first, second = library(1), library(2)
+        assert(first:json("BEST", "1", "twice", "2"))
+        assert.matches("^CONFLICT .*%-%-request", select(2, second:call("BEST", "1", "twice", "2")))
+        assert(first:json("RELEASE", assert(first:json("BEST", "1", "twice", "2")).order))
+        assert(library(3):json("BEST", "1", "twice", "2"))
+    end)
+
+    it("are refused if they repeat a write whose connection was lost", function()
         local leader = process.wait_for("there is a leader", 20, function()
             for i = 1, 3 do
                 local boss = login(i, "boss")
@@ -252,15 +266,11 @@ describe("clients that retry automatically", function()
         process.wait_for("the node has lost the client", 30, function() return blocked_clients() == 0 end)
         client = login(leader, "plain")
         client:send("BEST", "1", "lost", "2")
-        process.wait_for("the warning is logged", 30, function()
-            return c.nodes[leader].process:output():find("sent `BEST` again without a request id", 1, true)
-        end)
+        process.wait_for("the node has read it again", 30, function() return blocked_clients() == 1 end)
         for i = 1, 3 do if i ~= leader then c:resume(i) end end
+        assert.is_nil((client:receive()))
         client:close()
-        local told
-        for _, row in ipairs(boss:json("doctor")) do told = row.check == "clients" and row or told end
+        assert.is_true(#boss:json("orders", "--customer", "lost", "--linearizable") <= 1)
         boss:close()
-        assert.equal("warn", told.status)
-        assert.truthy(told.text:find("^1 writes were resent without a request ID"), told.text)
     end)
 end)

@@ -115,19 +115,19 @@ struct resend_state {
     /* True once a write command has completed on this connection. From then on, the node treats
      * every write command on the connection as new, and never as a client's retry. */
     bool write_completed;
+    bool is_library; /* The client has sent CLIENT SETINFO. */
 };
 
 #define LOST_WRITES 64
 
-/* Recent write requests whose clients disconnected before they got a response. The node logs a
- * warning if one of these requests is sent again. */
+/* Recent write requests whose clients disconnected before they got a response. If one of them
+ * is sent again, it must not sell again. */
 struct lost_writes {
     struct {
         uint64_t hash, at_ms;
     } list[LOST_WRITES];
     /* The number of writes ever recorded. `list` keeps only the newest ones, up to LOST_WRITES. */
     size_t count;
-    uint64_t warned_ms; /* When a resent write was last logged, or 0 if never. */
 };
 
 struct resp_conn {
@@ -350,9 +350,7 @@ void sentinel_sweep(struct resp *r);
 
 /* resend_detection.c */
 /* Adds a generated request ID to a write that has none, so that an automatic resend does not run
- * twice. The ID is added only if the user has the profile setting `resends`. For other users, the
- * function only warns if the write repeats one from a lost connection. `name_index` is the index of
- * the command name in req->argv. */
+ * twice. `name_index` is the index of the command name in req->argv. */
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index);
 /* Records the pending writes of a client that has disconnected. A write that has a request ID is
  * skipped. */

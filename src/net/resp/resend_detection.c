@@ -2,14 +2,16 @@
  * a request ID, a resent write would book twice, because a node cannot know whether the client
  * received the first response.
  *
- * If the user's account has the setting `resends`, each write gets a generated ID (see
+ * Each write that could be resent gets a generated ID (see
  * service/requests/resend.h). The ID tells the leader whether the write may be a resend. A write
  * may be a resend if it arrives on a new connection before any write on that connection has
  * completed. A library sends all its resends right after it reconnects. Once a write has completed,
  * later writes therefore count as new and are executed even if they are identical.
  *
- * If the user has no `resends` setting, the repeated write is executed. The node only reports it,
- * with advice, in the log and in the output of `doctor`. */
+ * With the setting `resends`, a resend gets the first write's response. Without it, a resend that
+ * would sell again is refused. Only a client that names its library with CLIENT SETINFO pays for
+ * that on every write. Any other is checked against the writes that lost connections left behind on
+ * this node, because a person who runs redis-cli twice means it. */
 #include <string.h>
 
 #include "base/hash.h"
@@ -17,11 +19,7 @@
 #include "net/resp/conn.h"
 #include "service/requests/resend.h"
 
-#define LOG_MODULE "net"
-#include "base/log.h"
-
-#define LOST_MS             10000
-#define WARNING_INTERVAL_MS 60000
+#define LOST_MS 10000
 
 /* Returns the position of `--` in req->argv, or req->argc if there is none. */
 static size_t options_end(const struct resp_request *req)
@@ -91,26 +89,16 @@ static unsigned count_identical(struct resend_state *r, uint64_t hash)
     return n;
 }
 
-/* Logs a warning if this write, identified by `hash`, matches a write that was pending on a
- * recently lost connection. The write may then run twice. */
-static void warn_if_lost(struct resp_conn *c, const struct resp_request *req, uint64_t hash)
+/* Returns true if the write with this hash was pending on a recently lost connection. */
+static bool was_lost(const struct resp_conn *c, uint64_t hash, uint64_t now)
 {
-    struct lost_writes *l = &c->server->lost;
-    uint64_t now = uv_now(c->server->o.loop);
+    const struct lost_writes *l = &c->server->lost;
     for (size_t i = 0; i < l->count && i < LOST_WRITES; i++) {
-        bool same = l->list[i].hash == hash && now < l->list[i].at_ms + LOST_MS;
-        if (same && c->server->o.scripts != NULL) {
-            /* Count the resent write, so that the `doctor` command can report it. */
-            scripts_resent(c->server->o.scripts);
-        }
-        if (same && (l->warned_ms == 0 || now >= l->warned_ms + WARNING_INTERVAL_MS)) {
-            l->warned_ms = now;
-            log_warn(
-                "a client lost its connection and sent `%.*s` again without a request id, so it "
-                "may have run twice; add --request ID to writes, or set `resends` for the user",
-                (int)req->argv[0].len, req->argv[0].data);
+        if (l->list[i].hash == hash && now < l->list[i].at_ms + LOST_MS) {
+            return true;
         }
     }
+    return false;
 }
 
 void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t name_index)
@@ -119,25 +107,24 @@ void resends_assign_id(struct resp_conn *c, struct resp_request *req, size_t nam
     uint64_t now = uv_now(c->server->o.loop);
     /* A client library resends right after it reconnects. A write can therefore be a resend only if
      * the connection is recent and none of its writes has completed yet. */
-    bool may_be_resend =
-        !r->write_completed && now <= c->accepted_ms + (r->window_ms != 0 ? r->window_ms : LOST_MS);
-    /* Only writes without a request ID are checked. If the user has no `resends` setting (window_ms
-     * is 0), the check only warns about resends. Skip that check if this write cannot be a resend,
-     * or if no connection was lost during a write. */
-    if ((r->window_ms == 0 && (!may_be_resend || c->server->lost.count == 0)) ||
+    uint64_t window_ms = r->window_ms != 0 ? r->window_ms : LOST_MS;
+    bool may_be_resend = !r->write_completed && now <= c->accepted_ms + window_ms;
+    bool is_tracked = r->window_ms != 0 || r->is_library;
+    if ((!is_tracked && (!may_be_resend || c->server->lost.count == 0)) ||
         !is_write(c, req, name_index) || has_request_id(req)) {
         return;
     }
     uint64_t hash = hash64(req->arg_bytes.data, req->arg_bytes.len);
     req->write = true;
-    if (r->window_ms == 0) {
-        warn_if_lost(c, req, hash);
+    if (!is_tracked && !was_lost(c, hash, now)) {
         return;
     }
+    enum resend_mode mode = r->is_library ? RESEND_REFUSE : RESEND_LOST;
     char id_text[RESEND_ID_BYTES];
     /* `back` is 0 if this write is certainly new. A value N above 0 means that this write might be
      * a retry of the Nth most recent identical write. */
-    struct resend id = { .window_ms = r->window_ms,
+    struct resend id = { .mode = r->window_ms != 0 ? RESEND_REPLAY : mode,
+                         .window_ms = window_ms,
                          .back = may_be_resend ? count_identical(r, hash) : 0,
                          .name = hash64(c->name.data, c->name.len),
                          .unique = c->server->unique++ };

@@ -77,8 +77,6 @@ static int node_status(lua_State *L)
     /* The cluster ignores a time in the future, which the saved one is if the clock went back. */
     uint64_t backup_ms = cluster_backup_ms(script_cluster(L));
     script_set_integer(L, "backup_ms", backup_ms != 0 ? backup_ms : scripts->saved_backup_ms);
-    script_set_integer(L, "resent", scripts->resent);
-    script_set_integer(L, "resent_ms", scripts->resent_ms);
     script_set_string(L, "limited_address", scripts->limited_address);
     script_set_integer(L, "limited_ms", scripts->limited_ms);
     /* The field `ready` is true if the node can serve requests. A leader must have applied its

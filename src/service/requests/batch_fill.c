@@ -55,7 +55,7 @@ static struct span rule_of(const struct policy_response *response)
 
 /* Stores a request's outcome under the request ID `id`, so that a retry gets the same result. */
 static int store_request_result(struct service *s, const struct batch *b, const struct pending *p,
-                                struct span id, struct error *e)
+                                struct span id, bool has_sold, struct error *e)
 {
     const struct policy_response *response = b->response;
     struct store *store = cluster_store(s->cluster);
@@ -76,7 +76,8 @@ static int store_request_result(struct service *s, const struct batch *b, const 
     /* resend_read() returns true if a node generated `id` for a client that retries without IDs
      * (see resend.h). A retry will then have a different ID. So that the retry finds a successful
      * result, also store the result under an ID derived from the request's arguments. */
-    if (rc == 0 && response->code == 0 && resend_read(id, &r)) {
+    if (rc == 0 && response->code == 0 && resend_read(id, &r) &&
+        (r.mode == RESEND_REPLAY || (r.mode == RESEND_REFUSE && has_sold))) {
         f.request = resend_next(store, f.user, &r, args, b->time_ms, derived_id_text);
         rc = store_do(store, &f, e);
     }
@@ -133,7 +134,7 @@ static bool replay_resent_result(struct service *s, const struct batch *b, struc
 {
     struct resend r;
     char earlier_id_text[RESEND_ID_BYTES];
-    if (!resend_read(id, &r)) {
+    if (!resend_read(id, &r) || r.mode != RESEND_REPLAY) {
         return false;
     }
     struct span earlier_id = resend_of(cluster_store(s->cluster), p->user.name, &r,
@@ -249,21 +250,57 @@ static bool gives_out_seats(struct span effects)
     return gives;
 }
 
-/* Like computations_evaluate(), in a new transaction of the store, which it leaves open. */
-static bool begin_and_evaluate(struct service *s, const struct batch *b, struct pending *p)
+/* Returns true if the open transaction gives out seats or moves money. `entries` is the length of
+ * the ledger before it. */
+static bool sells(struct store *store, uint32_t entries)
+{
+    return ledger_count(store) > entries || gives_out_seats(store_tx_effects(store));
+}
+
+/* Returns true if the write with the generated ID `r` may repeat a sale that still stands. */
+static bool may_repeat_sale(struct store *store, const struct batch *b, const struct pending *p,
+                            const struct resend *r)
+{
+    char text[RESEND_ID_BYTES];
+    struct result known;
+    if (r->mode == RESEND_LOST) {
+        return true;
+    }
+    struct span id = resend_of(store, p->user.name, r, call_digest(&p->call), b->time_ms, text);
+    if (id.len == 0 || !store_result(store, p->user.name, id, &known)) {
+        return false;
+    }
+    const struct order *order = known.order.len > 0 ? store_order(store, known.order) : NULL;
+    bool has_ended = order != NULL && order->status != ORDER_HELD && order->status != ORDER_BOOKED;
+    return !has_ended || !gives_out_seats(store_tx_effects(store));
+}
+
+/* Like computations_evaluate(), in a new transaction of the store, which it leaves open. `id` is
+ * the request's ID. Sets `has_sold` if a later write must be refused for repeating this one. */
+static bool begin_and_evaluate(struct service *s, const struct batch *b, struct pending *p,
+                               struct span id, bool *has_sold)
 {
     struct store *store = cluster_store(s->cluster);
     const uint32_t entries = ledger_count(store);
     store_tx_begin(store);
     bool is_evaluated = computations_evaluate(s, b, p);
-    if (s->is_stopped &&
-        (ledger_count(store) > entries || gives_out_seats(store_tx_effects(store)))) {
+    struct resend r;
+    *has_sold =
+        is_evaluated && resend_read(id, &r) && r.mode != RESEND_REPLAY && sells(store, entries);
+    if (s->is_stopped && sells(store, entries)) {
         store_tx_undo(store);
         store_tx_begin(store);
         set_rejection(b->response, ERR_NOTREADY,
                       "this cluster was put back from an image or replaced, so it sells nothing "
                       "and moves no money",
                       "follow the advice of `doctor`");
+    } else if (*has_sold && may_repeat_sale(store, b, p, &r)) {
+        store_tx_undo(store);
+        store_tx_begin(store);
+        set_rejection(
+            b->response, ERR_CONFLICT,
+            "another connection has just sent this same write, so it was not run again",
+            "check whether the first one took effect, and add --request ID to every write");
     }
     return is_evaluated;
 }
@@ -306,7 +343,8 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
             response_group_reject(b->immediate, p, &e);
             return true;
         }
-        if (!begin_and_evaluate(s, b, p)) {
+        bool has_sold;
+        if (!begin_and_evaluate(s, b, p, id, &has_sold)) {
             store_tx_undo(store);
             return true;
         }
@@ -328,7 +366,7 @@ static bool evaluate_request(struct service *s, struct batch *b, struct pending 
         if (!run_record(&run, b->response)) {
             store_tx_undo(store);
         } else if (id.len > 0 && is_final_result(b->response->code) &&
-                   store_request_result(s, b, p, id, &e) != 0) {
+                   store_request_result(s, b, p, id, has_sold, &e) != 0) {
             store_tx_undo(store);
             set_rejection(b->response, ERR_INTERNAL, e.message,
                           "nothing was done; report this to the operator");

@@ -18,11 +18,12 @@
 #include "base/hash.h"
 #include "base/limits.h"
 
-#define FORMAT "~%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
+#define FORMAT "~%s%" PRIx64 ".%x.%" PRIx64 ".%" PRIx64
 
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES])
 {
-    (void)snprintf(out, RESEND_ID_BYTES, FORMAT, r->window_ms, r->back, r->name, r->unique);
+    const char mode[] = { r->mode, 0 };
+    (void)snprintf(out, RESEND_ID_BYTES, FORMAT, mode, r->window_ms, r->back, r->name, r->unique);
 }
 
 bool resend_read(struct span id, struct resend *out)
@@ -33,8 +34,10 @@ bool resend_read(struct span id, struct resend *out)
     }
     memcpy(text, id.data, id.len);
     text[id.len] = 0;
-    if (sscanf(text, "~%" SCNx64 ".%x.%" SCNx64 ".%" SCNx64, &out->window_ms, &out->back,
-               &out->name, &out->unique) != 4) {
+    bool has_mode = text[1] == RESEND_REFUSE || text[1] == RESEND_LOST;
+    out->mode = has_mode ? (enum resend_mode)text[1] : RESEND_REPLAY;
+    if (sscanf(text + 1 + has_mode, "%" SCNx64 ".%x.%" SCNx64 ".%" SCNx64, &out->window_ms,
+               &out->back, &out->name, &out->unique) != 4) {
         return false;
     }
     /* sscanf() is lenient, so accept the ID only if encoding its values reproduces it. */

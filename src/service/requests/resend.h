@@ -4,7 +4,7 @@
  * that period, a write that is repeated with identical arguments on a new connection, to any node,
  * counts as the same request. The node that receives such a user's write gives it an ID made by
  * resend_id(). The leader decodes that ID and compares the write with the stored results of
- * identical writes. */
+ * identical writes. Without the setting, the same means let it refuse a write that sells again. */
 #ifndef USHER_SERVICE_REQUESTS_RESEND_H
 #define USHER_SERVICE_REQUESTS_RESEND_H
 
@@ -13,7 +13,16 @@
 
 #define RESEND_ID_BYTES 80 /* Includes the terminating NUL. */
 
+/* What the leader does with a retry. The value follows the `~` of the ID, except for the first. A
+ * leader that does not know a value takes the ID for an ordinary one. */
+enum resend_mode : char {
+    RESEND_REPLAY = 0,   /* It responds with the earlier result. */
+    RESEND_REFUSE = 'r', /* It refuses the write if that would sell again. */
+    RESEND_LOST = 'l',   /* Likewise, but the node knows of the earlier write, so none is stored. */
+};
+
 struct resend {
+    enum resend_mode mode;
     uint64_t window_ms;
     /* Tells which earlier identical write this write may be repeating: 1 for the most recent, 2 for
      * the second most recent, and so on. 0 means that this write is certainly not a retry. */
@@ -23,7 +32,7 @@ struct resend {
 };
 
 /* Builds a request ID that lets the leader recognize a client's automatic retry. The ID holds the
- * four fields of `r` in hexadecimal. The leader decodes it with resend_read(). */
+ * fields of `r`. The leader decodes it with resend_read(). */
 void resend_id(const struct resend *r, char out[RESEND_ID_BYTES]);
 /* Decodes a request ID into `out`. Returns false if resend_id() did not make the ID. */
 bool resend_read(struct span id, struct resend *out);

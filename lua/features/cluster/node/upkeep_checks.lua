@@ -1,4 +1,4 @@
---- The checks of `doctor` for migrations, backups, purges, the archive, and clients that resend writes.
+--- The checks of `doctor` for migrations, backups, purges and the archive.
 -- luacheck: read globals now
 local row = require("base.health").row
 local stored = require "features.erasures.stored"
@@ -66,16 +66,6 @@ function M.archive(view)
     return row("archive", "warn", archive.error or ("%d seconds behind"):format(archive.lag_ms // 1000),
         at_start.differs and "leave that folder as it is, and see the check `restore`"
             or ("check the disk of %s and its permissions; the node keeps trying"):format(archive.folder))
-end
-
---- Checks whether this node has seen a client resend a write without a request ID.
-function M.clients(view)
-    local status = view.status
-    if status.resent == 0 then return row("clients", "ok", "no client has resent a write without a request ID") end
-    local hours = (now() - status.resent_ms) / HOUR_MS -- The time since the last resent write.
-    return row("clients", hours < 24 and "warn" or "ok",
-        ("%d writes were resent without a request ID, last %.1f hours ago: each may have run twice"):format(
-        status.resent, hours), "add --request ID to writes, or set `resends` for their user (docs/reference/resp.md)")
 end
 
 return M

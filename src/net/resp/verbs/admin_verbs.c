@@ -27,7 +27,8 @@ void admin_client(struct resp_conn *c, struct resp_request *req)
         put_int(resp_output(req), (int64_t)c->id);
         resp_complete(req);
     } else if (text_ieq(sub, span_of("SETINFO")) && req->argc == 4) {
-        verb_ok(req); /* The library's name and version are accepted and ignored. */
+        c->resends.is_library = true;
+        verb_ok(req);
     } else {
         verb_fail(req, ERR_BADARG, "CLIENT SETNAME NAME | GETNAME | SETINFO KEY VALUE | ID",
                   "unknown CLIENT subcommand");

@@ -2,7 +2,7 @@
 local node = ...
 local write_faults = node.require "features.cluster.node.write_faults"
 
-local INTERNAL_FIELDS = { "members", "in_flight", "profile", "time_ms", "backup_ms", "resent", "resent_ms",
+local INTERNAL_FIELDS = { "members", "in_flight", "profile", "time_ms", "backup_ms",
     "leader_clock_ms", "clock_jump_ms", "leap_from_ms", "leap_to_ms", "limited_address", "limited_ms" }
 
 --- Returns the public fields of node.status(), plus the active policy.

@@ -27,7 +27,7 @@ local FEATURES_CHECKS = feature_files.in_order(feature_files.load("node/checks",
 
 local function of_scripts() return assert(node.checks()) end
 
-local LAST_CHECKS = { upkeep.migration, upkeep.backup, upkeep.archive, upkeep.purge, upkeep.clients, of_scripts }
+local LAST_CHECKS = { upkeep.migration, upkeep.backup, upkeep.archive, upkeep.purge, of_scripts }
 
 --- Returns the reachable members that have reported their status within the last 5 seconds.
 local function fresh(members)
