@@ -115,6 +115,25 @@ local function details_of(order)
         phone = type(phone) == "string" and phone:gsub("%D", "") or nil }
 end
 
+--- Returns whether every ticket of an order has had its code replaced.
+local function has_new_codes(tx, order)
+    local count = 0
+    for _, place in ipairs(order.seats) do count = count + place.count end
+    return ((tx:order_field(order, "ticket_state") or {}).serial or 0) >= 2 * count and count > 0
+end
+
+--- Returns the address and the name that an order has for its present customer, in lower case.
+---@param tx Tx
+---@param order Order
+---@return string? address
+---@return string? name
+function M.buyer_of(tx, order)
+    -- A gift keeps the giver's metadata, and gets new codes.
+    local may_be_gift = not (order.contact or {}).email and has_new_codes(tx, order)
+    local address = not may_be_gift and address_of(order, metadata_of(order))
+    return address and address:find "@" and address or nil, details_of(order).name
+end
+
 --- Returns whether a customer ID has so many other buyers that it stays shared whatever the scan erases. Its orders can
 --- then be erased one by one, without reading all of them.
 local function is_agency(scan, customer)

@@ -34,6 +34,7 @@ object("ErasureStep", "The result of `erase-step`.", {
     { "after?", "string", "The cursor for the next step, unless this was the last one." },
     { "rest?", "table<string, any>[]", "With `--pace`, the work on customers' orders that further steps must finish." },
     { "found?", "string[]", "In a dry run, the name of a count and a hash for each thing that was counted." },
+    { "is_erasing?", "true", "For an empty list: the leader is still searching for a `forget CUSTOMER`." },
     { "purge?", "integer", "The log index of the purge that this step has requested." },
     { "already?", "true", "The request ID was used before. Repeat the step with a new ID." },
     { "index?", "integer", "The log index of the step." },

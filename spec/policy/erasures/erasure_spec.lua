@@ -149,6 +149,27 @@ describe("an erasure by address", function()
         assert.equal(0, assert(house:run { "erase-step", list, "--after=6:" }).orders)
     end)
 
+    it("follows `forget CUSTOMER`, also if it takes many steps", function()
+        book("ann", "A1", { email = ANN })
+        house:grants { "put", "a", json.encode { to = ANN } }
+        house:grants "forget ann"
+        assert.is_nil(peek "a")
+        for i = 1, 500 do book("c" .. i, "B" .. i, { email = ("c%d@example.org"):format(i) }) end
+        house:grants { "put", "b", json.encode { to = "c1@example.org" } }
+        house:grants "forget c1"
+        house:advance "1m"
+        assert.is_nil(peek "b")
+    end)
+
+    it("spares a giver and an agency's clients when another customer is forgotten", function()
+        house:grants { "give", book("ann", "A1", { email = ANN }), "bob" }
+        book("agency", "A2", { email = ANN })
+        book("agency", "A3", { email = "cy@example.org" })
+        house:grants { "put", "a", json.encode { to = ANN } }
+        house:play "forget bob\nforget agency"
+        assert.same({ to = ANN }, peek "a")
+    end)
+
     it("is followed by a purge within a day", function()
         book("ann", "A1", { name = "Ann" })
         house:grants "forget ann"

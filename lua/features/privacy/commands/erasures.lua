@@ -98,6 +98,7 @@ local function step(tx, req)
     local result = is_visit and scan.visit(tx, erasures, req.order, req.key and key_of(req.key), pace)
         or scan.step(tx, erasures, req.after, pace)
     if pace then keep_counts(tx, pace.token, result) end
+    result.is_erasing = not erasures[1] and tx:keys(stored.pending.prefix, nil, 1)[1] and true or nil
     if req.purge and not is_visit and not result.after then
         require("features.erasures.erasures").request_purge(tx)
         result.purge = tx.index

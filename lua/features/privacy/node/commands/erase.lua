@@ -162,9 +162,13 @@ end
 --- Implements `purge`, which makes every node remove erased data from its files, and waits for the reachable nodes to
 --- finish.
 local function purge(ctx, req)
+    local deadline = now() + (req.timeout or PURGE_TIMEOUT_MS)
+    while step { "[]" }.is_erasing do
+        if now() >= deadline then return nil, "an earlier `forget` is still searching", "BUSY", "run `purge` later" end
+        sleep(1)
+    end
     -- Run `erase-step` with nothing to erase ("[]"), to request the purge. `index` is the log index of that request.
     local index = step { "[]", purge = true }.purge
-    local deadline = now() + (req.timeout or PURGE_TIMEOUT_MS)
     ctx:progress("waiting for the nodes to purge their files")
     local rows, waiting = progress_of(index)
     while waiting and now() < deadline do
