@@ -117,6 +117,20 @@ function M.match(heading, field)
     return M.mentions(heading, field.headings) and M.PARTIAL or nil, 99
 end
 
+--- Returns whether a heading that has a word for "status" also names something that the rows are not.
+---@param heading Heading
+---@param field table The status.
+---@return boolean
+function M.names_other(heading, field)
+    local own = vocabulary.OWN_STATUS .. "," .. (field.subject or "")
+    for _, word in ipairs(heading.words) do
+        local rest = word:gsub("status$", "") -- Of a compound word.
+        local is_plain = rest == "" or PARTICLES[word] or word:find "^%d+$" or M.ranks[field.headings][word]
+        if not (is_plain or M.mentions({ words = { rest } } --[[@as Heading]], own)) then return true end
+    end
+    return false
+end
+
 --- Returns whether a heading has one of a field's `telling` words, also if a space or a hyphen divides it.
 ---@param heading Heading
 ---@param field table

@@ -301,11 +301,13 @@ local function candidate_of(column, field)
     end
     local level, rank = headings.match(column.heading, field)
     if not level or level < headings.EXACT and is_for_other(column, field) then return nil end
+    local is_status = field.concept == "status"
+    if is_status and level < headings.EXACT and headings.names_other(column.heading, field) then return nil end
     local fit, is_own_name = M.fit(column, field, true), level == headings.EXACT and rank == 1
     if is_text(field) then
         if level == headings.PARTIAL then return nil end
     elseif field.type == "choice" then
-        if (rank < 0 or level == headings.PARTIAL and field.concept ~= "status") and (fit or 0) < 0.5 then
+        if (rank < 0 or level == headings.PARTIAL and not is_status) and (fit or 0) < 0.5 then
             return nil
         end
     elseif (fit or level == headings.EXACT and 1 or 0) < (field.scheduled and level < headings.EXACT and 1 or 0.5)

@@ -16,6 +16,13 @@ M.NEUTRAL = [[the, of, is, s, in, de, des, du, d, l, la, le, del, da, do, di, de
     commande, opération, operación, operação, operazione, operacji, transakcji, movimento, movimiento, account, current,
     gift, card, value]]
 
+--- The words beside "status" in a heading that is about the row itself, unlike "Membership status" among bookings.
+M.OWN_STATUS = [[current, final, text, name, code, order, booking, reservation, registration, ticket, seat,
+    attendee, sale, purchase, item, line, payment, financial, transaction, refund, cancellation, approval, rsvp, event,
+    gift, card, voucher, coupon, discount, subscription, bestell, buchung, zahlung, transaktion, umsatz, karte,
+    gutschein, storno, commande, billet, paiement, réservation, opération, pedido, entrada, pago, reserva, ordine,
+    pagamento, bestelling, betaal, betaling]]
+
 local IN_FORCE = "valid, active, enabled, aktiv, gültig, actif, activo, activa, válido, válida"
 
 --- A column with one of these in its heading says by any entry that a row has ended, or by a "no" that it is unpaid.

@@ -88,6 +88,15 @@ describe("the table reader", function()
         end
     end)
 
+    it("does not use the status of something else", function()
+        for _, heading in ipairs { "Membership status", "Member status", "Adress-Status", "Mitgliedsstatus" } do
+            local text = with("Status," .. heading, "Paid,Expired", "Paid,Active")
+            assert.equal("unused status", outcome(text), heading)
+            assert.same({ "valid", "valid" }, column(outcome(text, { ignore = { heading } }), "status"))
+        end
+        assert.same({ "ended" }, column(outcome(with("Buchungsstatus", "storniert")), "status"))
+    end)
+
     it("takes the worst of several statuses, and understands a column of flags", function()
         local text = with("Order status,Refunded", "paid,no", "paid,yes", "waitlist,", "gold,")
         local choices = { columns = { status = "Refunded" }, values = { status = { GOLD = "valid" } } }
