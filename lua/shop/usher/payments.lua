@@ -62,7 +62,7 @@ local M = {}
 ---@field chargebacks? fun(ctx: PluginContext, reference: string): ProviderReturn[] Lists a payment's chargebacks.
 ---@field each_payment? fun(ctx: PluginContext, from: integer, visit: fun(payment: ProviderPayment)) Calls `visit` for
 --- each successful payment of this venue that was created at or after the time `from`. Without this function, the
---- `reconcile` command cannot check this provider.
+--- `reconcile` command cannot check this provider, and only webhooks tell Usher of chargebacks.
 
 --- A [payment attempt](responses.md#paymentattempt), as a provider's functions receive it.
 ---@alias ProviderAttempt usher.PaymentAttempt

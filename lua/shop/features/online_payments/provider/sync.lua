@@ -20,6 +20,7 @@ local ATTEMPT_MS_MAX = 29 * DAY_MS
 local QUICK_ATTEMPT_MS_MAX = 3600000 -- The same for an attempt that was not allowed to use slow methods.
 local POLLING_MS_MAX = 100 * DAY_MS -- After this time, only a webhook or `reconcile` notices a payment.
 local DISPUTE_MS_MAX = 400 * DAY_MS -- A chargeback is watched for a reversal as long as its attempt is surely kept.
+local SEARCHED, ALL_PAYMENTS = "returns-searched", "all"
 
 --- Extends an open payment attempt for as long as the provider's checkout lasts, within the limits above. The engine
 --- ends the attempt's holds earlier if their event is near.
@@ -151,6 +152,23 @@ local function poll_failed(provider, ctx, attempt, problem)
     error(problem, 0)
 end
 
+--- Adds a job for each payment that has refunds or chargebacks at the provider, whose webhooks may never arrive.
+local function find_returns(provider, ctx)
+    provider.each_payment(ctx, math.max(ctx.now() - DISPUTE_MS_MAX, 0), function(payment)
+        local attempt = payment.has_returns and returns.attempt_of(ctx, payment.reference)
+        if not attempt then return end
+        ctx:enqueue("poll", { payment = attempt.payment, returns = true }, { key = "returns " .. attempt.payment })
+    end)
+end
+
+--- Starts find_returns once a day. Its job names no attempt, so a leader that does not know it drops it.
+local function schedule_search(ctx)
+    local last = ctx:get(SEARCHED)
+    if last and math.abs(ctx.now() - last) < DAY_MS then return end
+    if last then ctx:enqueue("poll", { payment = ALL_PAYMENTS }, { key = ALL_PAYMENTS }) end
+    ctx:set(SEARCHED, ctx.now())
+end
+
 --- Returns the handler of the job `poll`, which asks the provider about a payment attempt until its outcome is final.
 --- A job with the flag `data.returns` has another task: it records the payment's refunds and chargebacks. Such a job
 --- first waits until the payment itself has been recorded. One with `data.notified` stands for a webhook or a
@@ -158,6 +176,7 @@ end
 ---@param provider PaymentProvider
 function M.job(provider)
     return function(ctx, job)
+        if job.data.payment == ALL_PAYMENTS then return provider.each_payment and find_returns(provider, ctx) end
         local attempt, message, code = ctx.usher.payment { job.data.payment }
         if code == "NOTFOUND" then return end -- The attempt was discarded.
         assert(attempt, message)
@@ -201,6 +220,7 @@ function M.timer(provider)
         mode.publish(provider, ctx)
         for attempt in ctx.usher.each("payments", { open = ctx.name }) do M.start_polling(ctx, attempt.payment) end
         watch_disputes(ctx)
+        if provider.each_payment then schedule_search(ctx) end
         if not has_run[ctx.secrets] then account.ask_again(ctx) end
         has_run[ctx.secrets] = true
     end }
