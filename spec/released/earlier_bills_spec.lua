@@ -119,7 +119,7 @@ it("an order that version 0.5.0 mixed from free tickets and a paid item pays out
     assert.equal(3000, owed_after_cancelling(orders.whole))
     assert.equal(3000, owed_after_cancelling(orders.refunded))
     -- That version also let a comp be owed. A further refund must not settle that, and staff hand nothing back.
-    c:must(1, "refund", orders.owed, "500", "--owed")
+    c:must(1, "refund", orders.owed, "500", "--owed", "--reference", "r1")
     local order = c:must(1, "order", orders.owed)
     assert.same({ 3500, 1500 }, { order.paid, order.refund_owed })
     assert.equal(0, c:must(1, "cancel", orders.owed).settlement.hand_back)

@@ -188,8 +188,9 @@ static void request_order_change(struct cashier *c)
     case 2:
     case 3:
     case 4:
-        open_request(c, MONEY_REFUND, "refund %s %u --method m%u", id, amount, number)->amount =
-            -(int64_t)amount;
+        open_request(c, MONEY_REFUND, "refund %s %u --method m%u --reference r%u", id, amount,
+                     number, number)
+            ->amount = -(int64_t)amount;
         break;
     case 5: (void)open_request(c, MONEY_SPLIT, "split %s %s", id, c->seat); break;
     case 6:

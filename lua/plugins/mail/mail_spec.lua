@@ -495,7 +495,7 @@ describe("the amounts of a mail", function()
         new_mail(house)
         house:grants("cancel " .. order)
         new_mail(house)
-        house:grants(("refund %s 2500"):format(order))
+        house:grants(("refund %s 2500 --reference re_498"):format(order))
         local text = only_mail(house).text
         assert_has(text, "11 January")
         assert.is_nil(text:find "10 January")

@@ -78,7 +78,8 @@ describe("every action", function()
                 house:at "2026-01-19 19:30"
                 assert.same({}, forms(ann, order))
             else
-                house:grants(use == "scan" and "scan " .. first_code(house, order) or ("admit %s A1"):format(order))
+                house:grants(use == "scan" and "scan --event=1 " .. first_code(house, order)
+                    or ("admit %s A1"):format(order))
                 assert.equal("1:A2", forms(ann, order)["offer-tickets"].fields[1].choices[1].value)
             end
             assert_all_rejected(ann, order, "DENIED")
@@ -200,13 +201,13 @@ describe("passing a ticket on", function()
         local code = first_code(house, order)
         ann:refuses(("pass-tickets %s 1:A1 Bob bob@example"):format(order), { code = "BADARG" })
         ann:grants(("pass-tickets %s 1:A1 Bob bob@example.org"):format(order))
-        house:refuses("scan " .. code, { code = "DENIED" })
+        house:refuses("scan --event=1 " .. code, { code = "DENIED" })
         house:run_jobs()
         local mail = house:sent_mail()[1]
         assert.equal("bob@example.org", mail.to)
         assert.matches("/orders/%w+#", mail.text)
-        house:grants("scan " .. mail.text:match "Row A, seat 1: (%S+)")
-        house:grants("scan " .. first_code(house, order))
+        house:grants("scan --event=1 " .. mail.text:match "Row A, seat 1: (%S+)")
+        house:grants("scan --event=1 " .. first_code(house, order))
     end)
 end)
 
@@ -225,7 +226,7 @@ describe("reselling", function()
         local code = first_code(house, order)
         house:grants "wait 1 bob 2"
         ann:grants(("offer-tickets %s all"):format(order))
-        assert.is_nil((house:run("scan " .. code)))
+        assert.is_nil((house:run("scan --event=1 " .. code)))
         local hold = assert(house:order "bob")
         assert.same({ "held", 5200 }, { hold.status, hold.price })
         house:grants(("confirm %s --unpaid"):format(hold.id))
@@ -325,7 +326,7 @@ describe("the change fee", function()
     end)
 end)
 
-for _, entry in ipairs { "scan CODE", "admit ORDER PIT*1" } do
+for _, entry in ipairs { "scan CODE --event=1", "admit ORDER PIT*1" } do
     it("takes the unused ones of equal standing tickets after " .. entry:match "%S+", function()
         local house, ann, order = new_house({ pass = true }, "PIT*3", { PIT = 9 })
         house:grants((entry:gsub("%u+", { CODE = first_code(house, order), ORDER = order })))

@@ -28,7 +28,7 @@ describe("the method comp", function()
     it("is refused for a policy's code, also as the undoing of another kind of entry", function()
         house:refuses("gift $cy", REFUSED)
         house:refuses("relabel $ann", REFUSED)
-        house:grants "refund $ann 1000"
+        house:grants "refund $ann 1000 --method card --reference re_1"
         local ledger = house:grants "ledger $ann"
         house:refuses("gift $ann --undoes " .. ledger[#ledger].entry, REFUSED)
     end)

@@ -142,6 +142,15 @@ describe("pay", function()
 end)
 
 describe("refund", function()
+    it("refuses what is not owed, unless a provider has refunded it", function()
+        local h = house()
+        h:play "o = book 1 ann A1 --method card"
+        for _, options in ipairs { "", "--owed", "--method cash --reference receipt-7" } do
+            assert.matches("goodwill", h:refuses("refund $o 500 " .. options, { code = "CONFLICT" }).hint)
+        end
+        h:grants("refund $o 500 --reference re_1", { balance = 500 })
+    end)
+
     it("marks owed refunds as made, payment by payment, and never exceeds the payments", function()
         local h = house()
         h:play "o = book 1 ann A1 A2 --unpaid\npay $o 500 --method cash\npay $o --method card"
@@ -166,14 +175,14 @@ describe("refund", function()
             h:grants("refund " .. order .. " 1000", { balance = 1000 })
         end
         h:play "pay $q 400 --method card\npay $q --method comp"
-        h:refuses("refund $q 401 --method cash", { code = "CONFLICT" })
-        h:grants "refund $q 400 --method cash"
+        h:refuses("refund $q 401 --method card --reference re_1", { code = "CONFLICT" })
+        h:grants "refund $q 400 --method card --reference re_1"
     end)
 
     it("leaves a balance on a booked order, and is not refunded again by a cancellation", function()
         local h = house()
         h:play "o = book 1 ann A1"
-        h:grants("refund $o 300 --owed", { paid = 700, balance = 300, refund_owed = 300 })
+        h:grants("refund $o 300 --owed --reference re_185", { paid = 700, balance = 300, refund_owed = 300 })
         assert.equal(700, h:grants("cancel $o", { refund_owed = 1000 }).refunds[1].price)
     end)
 
@@ -281,7 +290,7 @@ describe("the name of a method", function()
         local third = h:grants "book 1 cy A3..A4 --unpaid".order
         for _ = 1, 2 do h:grants(("pay %s 500 --method cAsh --reference r2"):format(third)) end
         h:grants(("pay %s 700 --method Cheque"):format(third))
-        h:grants(("refund %s 100 --method Cash"):format(first))
+        h:grants(("refund %s 100 --method Cash --reference 'c1 chargeback'"):format(first))
         assert.equal("payment 1000 cash, refund 100 cash", movements(h, first))
         assert.equal("payment 1000 cash", movements(h, second))
         assert.equal("payment 500 cash, payment 700 Cheque", movements(h, third))

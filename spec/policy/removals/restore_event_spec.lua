@@ -34,7 +34,7 @@ describe("a booking that was paid outside Usher, and has a balance", function()
                 for _, pause in ipairs { "0s", "1m" } do
                     local h = house()
                     h:grants("book 1 ann " .. seats)
-                    h:grants("refund $ann 300", { balance = 300 })
+                    h:grants("refund $ann 300 --reference re_37", { balance = 300 })
                     h:pass(pause)
                     h:grants(call_off)
                     h:grants "restore-event 1"
@@ -50,7 +50,7 @@ describe("a booking with a balance and an older refund", function()
         for _, pause in ipairs { "0s", "1s" } do
             local h = house()
             h:grants "book 1 ann A1 A2 A3 2:A1 --method card"
-            h:grants("refund $ann 1500 --owed", { balance = 1500 })
+            h:grants("refund $ann 1500 --owed --reference re_53", { balance = 1500 })
             for _, line in ipairs { "cancel-orders 1", "cancel-orders 2", "restore-event 2", "restore-event 1" } do
                 h:pass(pause)
                 h:grants(line)
@@ -67,8 +67,8 @@ describe("a booking for three events with a balance", function()
     end
 
     for name, setup in pairs {
-        ["and an older refund"] = { "--method card", "refund $ann %d --owed" },
-        ["that was paid outside Usher"] = { "", "refund $ann %d" },
+        ["and an older refund"] = { "--method card", "refund $ann %d --owed --reference re_70" },
+        ["that was paid outside Usher"] = { "", "refund $ann %d --reference re_71" },
     } do
         it(name .. " has the same money after two undos in either order", function()
             for _, call_off in ipairs { "cancel-orders %d", "remove-event %d --cancel-orders" } do

@@ -52,6 +52,22 @@ local function reject_refund_of_comp(tx, refunded)
     end
 end
 
+--- Rejects the request if its entries, which follow the order's first `count`, have made the customer owe `debt`. A
+--- provider's refund has already happened, and a complimentary payment is taken back in order to be paid.
+local function reject_debt(tx, req, order, count, debt)
+    if debt <= 0 or order.status == "held" then return end
+    local entries = tx:ledger(order)
+    for i = count + 1, #entries do
+        local method = entries[i].method
+        local is_from_provider = req.reference and (method ~= "cash" or entries[i].chargeback)
+        if not (method == "comp" or is_from_provider) then
+            deny { code = "CONFLICT", message = ("the refund is %d more than the customer is owed"):format(debt),
+                hint = "to give money back, use `goodwill` or `cancel` first; to record a refund that a provider "
+                    .. "has made, add its ID as --reference" }
+        end
+    end
+end
+
 --- Implements `refund`, which records a refund. Returns the order or, if the order has been deleted, only the amounts
 --- that were paid and that must still be refunded.
 local function refund(tx, req)
@@ -60,7 +76,8 @@ local function refund(tx, req)
         local order, entry = require("features.payments.mistakes").take_back(tx, req)
         return order or account_response(entry)
     end
-    local balance, newest = (tx:order(req.order) or {}).balance, req.of and table.remove(tx:ledger(req.order))
+    local balance, earlier = (tx:order(req.order) or {}).balance, tx:ledger(req.order)
+    local newest = earlier[#earlier]
     local order, entry = tx:refund(req.order, { amount = req.amount, method = req.method, reference = req.reference,
         owed = req.owed, payment = req.payment })
     if req.of and not entry.already then
@@ -70,6 +87,7 @@ local function refund(tx, req)
     if not order then return account_response(entry) end
     if order.balance > balance then
         require("features.payments.kept_money").waive_for_refund(tx, order, order.balance - balance)
+        reject_debt(tx, req, order, #earlier, order.balance - balance)
     end
     return entry.already and helpers.with(tx, order, { already = true }) or order
 end
@@ -167,8 +185,9 @@ return {
             also works after a cancelled order has been deleted.
 
             If you refund more than the customer is owed, the excess first waives fees that the venue has kept, and
-            `audit` lists that as `fee-waived`. A refund does not cancel seats or lower the price, so the rest becomes a
-            balance that the customer must pay. To avoid that, use `goodwill`. Refunds can never exceed the order's
+            `audit` lists that as `fee-waived`. Anything beyond that is refused: use `goodwill` to lower the price. The
+            exception is a refund or chargeback that a provider has made. Give its ID as `--reference`, and the rest
+            becomes a balance that the customer must pay. Refunds can never exceed the order's
             payments. If the order already has a refund with this reference, the command records nothing and responds
             with `"already": true`.
 
@@ -183,7 +202,7 @@ return {
             { "method", "string", means = "method",
                 help = "how the money was returned; defaults to the payment's method" },
             { "reference", "string", means = "reference",
-                help = "the provider's ID of the refund, or a receipt number" },
+                help = "the provider's ID of the refund, or the number of a cash receipt" },
             { "payment", "int", meta = "ENTRY",
                 help = "the ledger entry of the payment to return; defaults to the newest" },
             { "owed", "bool", help = "record that the refund is owed and has not been made yet" },
@@ -197,7 +216,7 @@ return {
             DENIED = "The policy's `refund` hook rejects the refund.",
             NOPERM = "Only a manager can pay out what an unpaid gift card has paid.",
             CONFLICT = "The amount exceeds what was paid or would pay out a `comp` payment, the method `gift-card` or "
-                .. "`comp` is not the payment's, `--of` differs, no refund is owed, or `--mistake` names a payment "
+                .. "`comp` is not the payment's, `--of` differs, too little is owed, or `--mistake` names a payment "
                 .. "that staff have not recorded or that is no longer whole.",
         },
         run = refund,

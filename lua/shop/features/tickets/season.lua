@@ -79,7 +79,8 @@ local function scan(draw)
         scanned[#scanned + 1] = step.ok and step.words[1] == "scan" and step.words[2] or nil
     end
     local code = draw.random:chance(50) and (draw.random:chance(50) and draw:pick(scanned) or ticket(draw))
-    return code and { "scan", code } or nil, "door"
+    local known = code and draw.season:read("usher:ticket", code)
+    return code and { "scan", code, known and known.event and "--event=" .. known.event or nil } or nil, "door"
 end
 
 ---@type SeasonPart

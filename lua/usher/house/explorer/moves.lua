@@ -442,7 +442,7 @@ local function add_venue_moves(self, all)
         local may_charge_back = order.status == "booked" and order.paid > 0 and (order.has_items or self.scope)
         if may_charge_back and (not only or only.refund) then
             all[#all + 1] = { kind = "chargeback", is_venue = true, words = { "refund", order.ref,
-                tostring(order.paid) } }
+                tostring(order.paid), "--reference", "dispute" } }
         end
     end
     if only and not only.time or not state.orders[1] then return end

@@ -68,7 +68,7 @@ describe("an export", function()
         local party = call("book gig ida floor*4 --method cash").order
         call("admit %s floor*1 --door north", party)
         for i = 3, 4 do call("scan %s --door south", call("tickets %s", party).tickets[i].code) end
-        call("scan %s --door east", call("tickets %s", ann.order).tickets[2].code)
+        call("scan %s --event lear --door east", call("tickets %s", ann.order).tickets[2].code)
         call("split %s A4", call("book lear cy A3 A4 A5 --method cash").order)
         call "cancel-seat lear A5"
         call("refund %s", call("cancel %s", call("book tosca dee A2 --method cash").order).order)

@@ -99,8 +99,8 @@ describe("the mail plugin on a node", function()
                 function(digits) return string.char(tonumber(digits, 16)) end)
             local code = read_with({ "zbarimg", "-q", "--raw", "--nodbus" }, png)
                 :match("^" .. URL_PATTERN .. "/t/(%S+)")
-            assert.equal("A" .. i, c:must(1, "scan", code).ticket.seat)
-            assert.matches("CONFLICT", select(2, pcall(c.must, c, 1, "scan", code)))
+            assert.equal("A" .. i, c:must(1, "scan", code, "--event", "1").ticket.seat)
+            assert.matches("CONFLICT", select(2, pcall(c.must, c, 1, "scan", code, "--event", "1")))
         end
     end)
 

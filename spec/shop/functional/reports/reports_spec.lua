@@ -211,7 +211,8 @@ describe("the reports of productions", function()
         c:must(1, "refund", order, "1000")
         c:must(1, "refund", order, "2000")
         assert.same({ lear = { 2000, 0 }, tosca = { 6000, 3000 } }, takings())
-        c:must(1, "refund", order, "500") -- Nothing was credited for it, so it follows what is left of the bill.
+        -- Nothing was credited for this one, so it follows what is left of the bill.
+        c:must(1, "refund", order, "500", "--reference", "re_1")
         assert.same({ lear = { 2000, 200 }, tosca = { 6000, 3300 } }, takings())
     end)
 

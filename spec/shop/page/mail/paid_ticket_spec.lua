@@ -63,8 +63,9 @@ describe("a shop with payments, mail and self-service", function()
         cluster.write(c.dir .. "/qr.png", (png:gsub("..", function(hex) return string.char(tonumber(hex, 16)) end)))
         local _, decoded = process.run { "zbarimg", "-q", "--raw", "--nodbus", c.dir .. "/qr.png" }
         local code = assert(decoded:match "/t/(%S+)", decoded)
-        assert.equal("A1", c:must(1, "scan", code).ticket.seat)
-        assert.matches("CONFLICT", select(2, pcall(c.must, c, 1, "scan", code)))
+        local event = c:must(1, "ticket", code).event
+        assert.equal("A1", c:must(1, "scan", code, "--event", event).ticket.seat)
+        assert.matches("CONFLICT", select(2, pcall(c.must, c, 1, "scan", code, "--event", event)))
     end)
 
     it("mails a waiting list offer, which the buyer pays on another device", function()

@@ -99,7 +99,7 @@ describe("an order with a paid and a free ticket", function()
     end)
 
     it("pays out its money only once", function()
-        h:play "refund $o 5200 --method cash\ncancel $o"
+        h:play "refund $o 5200 --method card --reference re_1\ncancel $o"
         has(0, 0)
     end)
 end)

@@ -193,7 +193,7 @@ describe("set-contact", function()
         order = h:grants [[set-contact $ann --email ""]]
         assert.same({ name = "Ann Lee", phone = "0123456" }, order.contact)
         assert.same({ name = "Ann Lee", ref = 7 }, order.metadata)
-        h:grants("scan " .. code)
+        h:grants("scan --event=1 " .. code)
     end)
 end)
 

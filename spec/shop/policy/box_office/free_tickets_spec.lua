@@ -84,7 +84,7 @@ describe("a free ticket", function()
     end)
 
     it("needs a manager once the order has had a payment, even if no money goes back now", function()
-        for i, detour in ipairs { "add-seats %s B1", "refund %s 4620 --method cash" } do
+        for i, detour in ipairs { "add-seats %s B1", "refund %s 4620 --method card --reference re_1" } do
             local id = cashier:grants(("sell show-1 ann A%d --method cash"):format(i)).order
             cashier:grants(detour:format(id))
             cashier:refuses(("waive-price %s A%d"):format(id, i) .. WHY, { code = "NOPERM" })

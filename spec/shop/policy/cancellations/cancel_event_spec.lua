@@ -155,7 +155,7 @@ describe("undoing a cancellation", function()
         local ids = { buy "A1", buy("A2", "--code ONCE"), buy "A3 2:A1", reserve "A4", reserve "A5 2:A2", split,
             h:grants(("split %s B2"):format(split)).orders[2].order, h:grants "book 1 cy A6".order,
             h:grants "book 1 cy B3 2:B3".order, h:grants "book 1 cy B4 2:B4 --method comp".order }
-        h:grants("scan " .. state_of(ids[3])[2][1].code)
+        h:grants("scan --event=1 " .. state_of(ids[3])[2][1].code)
         left_after("1m", split)
         local before, event = {}, h:grants "event 1"
         for _, id in ipairs(ids) do before[id] = state_of(id) end
@@ -163,7 +163,7 @@ describe("undoing a cancellation", function()
         assert.same(NOTHING, left_after("9m", ids[1]))
         assert.same({ #ids, {} }, { undo "1".orders, h:grants "ledger --owed" })
         for _, id in ipairs(ids) do assert.same(before[id], state_of(id)) end
-        assert.equal(1, h:grants("scan " .. before[ids[7]][2][1].code).admitted)
+        assert.equal(1, h:grants("scan --event=1 " .. before[ids[7]][2][1].code).admitted)
         local after = h:grants "event 1"
         assert.same({ "open", event.attributes, event.counts }, { after.status, after.attributes, after.counts })
         h:refuses("book 2 dee A6 --code ONCE", { code = "CONFLICT" })
@@ -287,7 +287,7 @@ describe("undoing a cancellation", function()
         h:grants("reissue " .. id)
         undo "1"
         assert.not_equal(code, state_of(id)[2][1].code)
-        assert.equal(1, h:grants("scan " .. state_of(id)[2][1].code).admitted)
+        assert.equal(1, h:grants("scan --event=1 " .. state_of(id)[2][1].code).admitted)
     end)
 
     it("refunds and tells the buyer who has given the rest of the order away meanwhile", function()

@@ -42,7 +42,7 @@ describe("a pass that has paid for tickets", function()
         local order, code = buy_passes(1)
         run("book a ann A1..A3 %s", code)
         assert.is_nil(run "codes"[1].loss)
-        run("refund %s 5000", order)
+        run("refund %s 5000 --reference re_45", order)
         assert.equal(3, run "codes"[1].loss)
         house:as { access = "client" }:refuses("cancel " .. order, { code = "CONFLICT" })
         run("cancel %s", order)
@@ -65,7 +65,7 @@ for name, buy in pairs {
     it(("a hold that has used a %s cannot be confirmed while that is suspended"):format(name), function()
         local order, code = buy()
         local hold = run("hold a ann A1 A2 %s", code).order
-        run("refund %s 1000", order)
+        run("refund %s 1000 --reference re_68", order)
         house:refuses("confirm " .. hold, { code = "DENIED" })
         run("pay %s --method cash", order)
         run("confirm %s", hold)
@@ -90,6 +90,6 @@ it("a payment for a hold whose gift card has been suspended meanwhile is owed ba
     local order = run("sell-items ann card --method card").order
     local hold = run("hold a ann A1 A2 --code %s", run("gift-cards %s", order)[1].code).order
     local payment = run("start-payment %s --provider card", hold).payment
-    run("refund %s 3000", order)
+    run("refund %s 3000 --reference re_93", order)
     assert.equal("returned", run("settle %s 1000 EUR --reference r", payment).status)
 end)

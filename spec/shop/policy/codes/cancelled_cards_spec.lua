@@ -10,6 +10,7 @@ local house, cashier, manager, order, code
 local function run(line, ...) return house:grants(line:format(...)) end
 local function balance() return run("order %s", order).balance end
 local function card() return run("codes %s", code)[1] end
+local function refund(amount) run("refund %s %d --reference re_1", order, amount) end
 local function charge_back(amount) run("refund %s %d --reference 'c1 chargeback'", order, amount or 10000) end
 local function spend() return run("book a bob A1 A2 --code %s", code).order end
 
@@ -30,7 +31,7 @@ before_each(function()
 end)
 
 describe("a refund to a cancelled card", function()
-    for name, take_back in pairs { chargeback = charge_back, refund = function() run("refund %s 10000", order) end } do
+    for name, take_back in pairs { chargeback = charge_back, refund = function() refund(10000) end } do
         it("lowers the debt that a " .. name .. " has left", function()
             local tickets = spend()
             take_back()
@@ -46,8 +47,8 @@ describe("a refund to a cancelled card", function()
     end
 
     for _, call_off in ipairs { "cancel-orders a", "remove-event a --cancel-orders" } do
-        for name, take_back in pairs { chargeback = charge_back, refund = function() run("refund %s 7000", order) end,
-            ["whole refund"] = function() run("refund %s 10000", order) end } do
+        for name, take_back in pairs { chargeback = charge_back, refund = function() refund(7000) end,
+            ["whole refund"] = function() refund(10000) end } do
             it(("is taken back with the undo of %s, after a %s"):format(call_off, name), function()
                 local tickets = spend()
                 take_back()
@@ -184,14 +185,14 @@ describe("what an unpaid card has paid", function()
     for name, leave_unpaid in pairs {
         ["charged back"] = function() charge_back() end,
         ["charged back and cancelled"] = function() charge_back() run("cancel %s", order) end,
-        ["refunded and cancelled"] = function() run("refund %s 10000", order) run("cancel %s", order) end,
+        ["refunded and cancelled"] = function() refund(10000) run("cancel %s", order) end,
     } do
         it("goes back to a card that is " .. name .. ", unless a manager pays it out", function()
             local tickets = spend()
             leave_unpaid()
             cashier:refuses(("refund %s 8000 --method cash"):format(tickets), { code = "NOPERM" })
-            manager:grants(("refund %s 1000 --method cash"):format(tickets))
-            cashier:grants(("refund %s 1000"):format(tickets))
+            manager:grants(("refund %s 1000 --method card --reference re_2"):format(tickets))
+            cashier:grants(("refund %s 1000 --reference re_3"):format(tickets))
             assert.equal(7000, card().used)
         end)
     end
@@ -215,7 +216,7 @@ describe("what an unpaid card has paid", function()
         local tickets = spend()
         charge_back()
         run("pay %s --method cash", order)
-        cashier:grants(("refund %s 8000 --method cash"):format(tickets))
+        cashier:grants(("refund %s 8000 --method card --reference re_2"):format(tickets))
     end)
 end)
 

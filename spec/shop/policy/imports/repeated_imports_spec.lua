@@ -126,7 +126,7 @@ describe("an import that is repeated", function()
     for name, change in pairs {
         scanned = "scan bob-7 --event 1", admitted = "admit ORDER", reissued = "reissue ORDER",
         given = "give ORDER cy", cancelled = "cancel ORDER", erased = "forget CUSTOMER",
-        ["charged back"] = "refund ORDER 100 --method cash", annotated = "add-note ORDER hello",
+        ["charged back"] = "refund ORDER 100 --method card --reference re_128", annotated = "add-note ORDER hello",
     } do
         it("neither overwrites nor takes back an order that was " .. name, function()
             local id = order_of "bob-7"

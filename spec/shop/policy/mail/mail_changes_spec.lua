@@ -463,7 +463,7 @@ describe("tickets that are passed on", function()
             local order = sell "A1"
             pass(order, "all", "rita")
             erase()
-            house:grants(("refund %s 500"):format(order))
+            house:grants(("refund %s 500 --reference re_466"):format(order))
             assert.same({}, mails "1h")
         end)
     end
@@ -570,7 +570,7 @@ describe("the amounts in a mail", function()
             local order = house:grants("sell 1 ann A1 --email ann@example.org --method " .. method).order
             mails()
             house:grants "cancel-orders 1"
-            house:grants(("refund %s 2500"):format(order))
+            house:grants(("refund %s 2500 --reference re_573"):format(order))
             only("1s", "ann", "Refund: Hamlet", "We have refunded " .. text)
             only("1h", "ann", "Event cancelled: Hamlet", "We have refunded €25.00.", "€1.50 will be refunded")
         end)

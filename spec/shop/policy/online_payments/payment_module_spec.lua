@@ -32,11 +32,20 @@ describe("a payment provider", function()
         assert.same({ "not at the provider", 0, 2000 }, difference {})
     end)
 
+    it("records a chargeback within a day although no webhook arrives", function()
+        install()
+        house:run_timers()
+        local order, payment = buy()
+        payment.chargebacks[1] = { reference = "cb_1", amount = 2000, status = "made" }
+        pass_days(1.25)
+        assert.equal(2000, order_of(order).balance)
+    end)
+
     it("makes a refund whose ledger entry has the number of one from before a restore", function()
         install()
         local order, payment = buy()
         house:grants(("refund %s 500 --reference re_old"):format(order))
-        house:grants(("refund %s 700 --owed"):format(order))
+        house:grants(("refund %s 700 --owed --reference re_48"):format(order))
         local entries = house:grants("ledger " .. order)
         payment.refunds[1] = { reference = "re_old", amount = 500, status = "made",
             key = ("%s-%d"):format(order, entries[#entries].entry) }

@@ -133,7 +133,7 @@ describe("after a restore,", function()
 
     it("a booking is not listed for a refund that the ledger has asked for", function()
         local order, payment = acme.buy()
-        house:grants(("refund %s 700 --owed"):format(order))
+        house:grants(("refund %s 700 --owed --reference re_136"):format(order))
         house:run_jobs()
         assert.same({ 1, 700, {} }, { #payment.refunds, acme.order_of(order).balance, acme.reconcile() })
     end)

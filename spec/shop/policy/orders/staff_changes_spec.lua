@@ -341,6 +341,6 @@ describe("refund", function()
     it("leaves a balance only for what exceeds the kept fees", function()
         sell "A1 A2"
         h:play "cancel $o A2\nrefund $o"
-        h:grants("refund $o 1220", { price = 4620, balance = 1000 })
+        h:grants("refund $o 1220 --method card --reference re_1", { price = 4620, balance = 1000 })
     end)
 end)

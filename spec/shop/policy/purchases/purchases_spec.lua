@@ -109,7 +109,7 @@ describe("a gift card", function()
 
     it("gets nothing back for its tickets once its order is refunded and cancelled", function()
         local spender = run("book a bob A1 --code %s", card).order
-        run("refund %s 8000", order)
+        run("refund %s 8000 --reference re_112", order)
         run("cancel %s", order)
         local shown = run("codes %s", card)[1]
         assert.same({ "ended", 4000, 0 }, { shown.status, shown.loss, shown.left })

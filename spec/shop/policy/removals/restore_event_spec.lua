@@ -139,7 +139,7 @@ describe("online refunds of a removed event", function()
 
     it("include those that staff order later", function()
         h:grants "remove-event 1 --cancel-orders"
-        h:grants(("refund %s 200 --owed"):format(id))
+        h:grants(("refund %s 200 --owed --reference re_142"):format(id))
         assert.same({ 200, 2000 }, refunds_after "1s")
         assert.same({ 2200, 0 }, refunds_after "7d")
     end)
@@ -155,7 +155,7 @@ describe("online refunds of a removed event", function()
 
     it("are not paid early by the job of a refund that was partly paid out and partly withdrawn", function()
         h:grants "remove-event 1 --cancel-orders"
-        h:grants(("refund %s 500"):format(id))
+        h:grants(("refund %s 500 --reference re_158"):format(id))
         h:grants "restore-event 1"
         h:pass "6d"
         h:grants "remove-event 1 --cancel-orders"

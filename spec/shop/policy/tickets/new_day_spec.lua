@@ -14,16 +14,16 @@ describe("a match that is abandoned", function()
         move(0)
         code = house:grants("tickets " .. house:grants "book 1 ann A1".id).tickets[1].code
         party = house:grants "book 1 bob END*2 2:A1".id
-        house:grants { "scan", code }
+        house:grants { "scan", code, "--event=1" }
         for event = 1, 2 do house:grants { "admit", party, "--event=" .. event } end
     end)
 
     it("admits everyone once more on its new day, and leaves their other dates alone", function()
         move(16)
         house:grants("event-totals 1", { admitted = 0 })
-        house:grants { "scan", code }
+        house:grants { "scan", code, "--event=1" }
         house:grants { "admit", party, "--event=1" }
-        house:refuses({ "scan", code }, { reason = "already_admitted" })
+        house:refuses({ "scan", code, "--event=1" }, { reason = "already_admitted" })
         house:refuses({ "admit", party, "--event=2" }, { reason = "already_admitted" })
     end)
 

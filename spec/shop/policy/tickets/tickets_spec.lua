@@ -190,6 +190,20 @@ describe("ticket codes", function()
 end)
 
 describe("scan", function()
+    it("admits without --event only from an hour before the start until the end", function()
+        local h = house()
+        h:play "o = book 1 ann A1 A2"
+        local list, start = codes(h, "$o"), os.date("!%Y-%m-%dT%H:%M:%SZ", h.now // 1000 + 7200)
+        h:grants { "set-event", "1", "--merge", ('{"start":"%s","duration":60}'):format(start) }
+        h:refuses("scan " .. list.A1, { code = "DENIED", message = "starts at" })
+        h:advance "61m"
+        h:grants("scan " .. list.A1, { admitted = 1 })
+        h:advance "2h"
+        h:refuses("scan " .. list.A2, { code = "DENIED", message = "is over" })
+        h:grants("scan --undo " .. list.A1, { admitted = 0 })
+        h:grants("scan --event 1 " .. list.A2, { admitted = 1 })
+    end)
+
     it("admits one ticket once, however its code is typed", function()
         local h = house()
         h:play "o = book 1 ann A1 A2"

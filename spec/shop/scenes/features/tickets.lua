@@ -1,6 +1,7 @@
 local order = book()
 local code = run("tickets " .. order).tickets[1].code
-check("scan " .. code, { ticket = { seat = "A1" } })
-refused("scan " .. code, "^CONFLICT")
+local scan = ("scan %s --event %s"):format(code, run("ticket " .. code).event)
+check(scan, { ticket = { seat = "A1" } })
+refused(scan, "^CONFLICT")
 run("reissue " .. order)
 assert.not_equal(code, run("tickets " .. order).tickets[1].code)

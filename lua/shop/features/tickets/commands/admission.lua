@@ -137,6 +137,19 @@ local function check_request(req, order)
     end
 end
 
+local OPENS_BEFORE_MS = 3600000 -- As in src/shop/page/staff/door/showings.js.
+
+--- Rejects a scan that names no event, unless the ticket's event is admitting now or has no start.
+local function check_admitting(tx, req, event)
+    if req.event or req.undo or not event.starts_at then return end
+    local is_early = tx.now < event.starts_at - OPENS_BEFORE_MS
+    if is_early or require("engine.event_times").has_surely_ended(event, tx.now) then
+        deny { code = "DENIED", hint = ("to admit it anyway, add --event %s"):format(event.id),
+            message = ("the ticket is for event %s, which %s"):format(event.id,
+                is_early and "starts at " .. format_time(event.starts_at) or "is over") }
+    end
+end
+
 --- Returns whether a device has already uploaded the change that it names with --tap. Its scans have one time for
 --- each ticket, because their order matters.
 local function is_uploaded(tx, req, event, places)
@@ -192,6 +205,7 @@ end
 local function admit(tx, req)
     check_request(req, req.order)
     local event = event_of(req)
+    if req.is_scan then check_admitting(tx, req, event) end
     local places = places_of(req, event)
     if is_uploaded(tx, req, event, places) then return attendance().status(tx, req.order, event), req.order end
     if req.undo and req.reenter then deny { code = "BADARG", message = "a re-entry cannot be undone" } end
@@ -229,6 +243,7 @@ local function scan(tx, req)
     if req.event and req.event ~= place.event then
         deny { code = "NOTFOUND", message = ("the ticket is for event %s"):format(place.event.id) }
     end
+    check_admitting(tx, req, place.event)
     local is_reentry
     if req.undo then
         attendance().undo_ticket(tx, order, position)
@@ -454,16 +469,18 @@ return {
         description = [[Checks in the holder of one ticket. Each ticket is admitted only once, unless a rule or
             `set-reentry` allows re-entry. Case, hyphens and spaces in the code do not matter. If the order is not fully
             paid, the response has its `balance`. The barcode of an imported ticket is accepted with `--event`.
+            Without `--event`, a ticket admits from an hour before its event's start until the event's end.
 
             An order's ID is accepted in place of a code only if the order was booked before the upgrade to 0.3.0 and
             has not been given away or reissued since. Scanning such an order ID admits all tickets of the order.]],
         args = { { "code", "string", secret = true, means = "ticket", help = "the ticket's code" } },
         options = { { "event", "event", selects = true,
-            help = "reject tickets for any other event" }, DOOR, UNDO, DEVICE },
+            help = "admit only to this event, at any time" }, DOOR, UNDO, DEVICE },
         errors = {
             BADARG = "The door name is invalid, or the ID of an order with several events is given without `--event`.",
             NOTFOUND = "No ticket has this code, or the ticket is for another event.",
-            DENIED = "The code is void or the ID of an order that has ticket codes, or a rule rejects the ticket.",
+            DENIED = "The code is void or the ID of an order that has ticket codes, a rule rejects the ticket, or "
+                .. "`--event` is missing and the ticket's event is not admitting now.",
             EXPIRED = "The order is a hold that has expired.",
             CONFLICT = "The ticket was already admitted or belongs to another gate, or its order is not booked.",
         },

@@ -81,7 +81,7 @@ exports.codes = async (tools) => {
     const { order } = await tools.command("book", { event: "lear-1", customer: "di", seats: ["B7"] });
     await tools.command("add-items", { order, items: ["card"], method: "card" });
     const [{ code }] = await tools.command("gift-cards", { order });
-    await tools.command("refund", { order, amount: 1000, method: "card" });
+    await tools.command("refund", { order, amount: 1000, method: "card", reference: "re_1" });
     await page.reload();
     await page.getByLabel("Find a code").fill(code);
     await page.getByRole("cell", { name: "£10.00, suspended" }).waitFor();
