@@ -27,6 +27,8 @@ local M = { sections = {}, grants = {}, permits = {}, libraries = {}, checks = {
 ---@field permits? table<string, true> The kinds of permission whose methods those are.
 ---@field libraries? table<string, fun(real: Tx): table> See features/plugins/libraries.lua.
 ---@field checks? table<string, PluginRequirement> By the name of the row of `doctor`.
+--- Adds the hooks that must run in place of disabled plugins, once the enabled ones are active.
+---@field replace_disabled? fun(disabled: table<string, { record: table }>, add_hook: fun(name: string, f: function))
 ---@field add_losses? fun(warnings: string[], tx: Tx, record: table) Warns about a plugin that is disabled or removed.
 ---@field check_policy? fun(manifest: PluginManifest, policy: table) Rejects if the two must not run together.
 ---@field can_be_booked? fun(tx: Tx, order: Order): boolean Whether an expired hold may still become a booking.
@@ -51,7 +53,7 @@ function M.add_methods(methods, caller)
 end
 
 --- Calls each feature's function of one name, until one returns a true value.
----@param step "define"|"complete"|"install"|"prepare"|"add_losses"|"check_policy"|"can_be_booked"
+---@param step "define"|"complete"|"install"|"prepare"|"replace_disabled"|"add_losses"|"check_policy"|"can_be_booked"
 ---@return boolean
 function M.run(step, ...)
     for _, extension in ipairs(all) do

@@ -1,5 +1,4 @@
 --- The rehearsal with which `policy deploy` and `plugin install` begin: its summary, and what stops them.
-local gate = require "console.gate"
 local host = require "base.host"
 local program = require "console.program"
 local verdict = require "node.rehearsal.verdict"
@@ -120,7 +119,7 @@ function M.text(report)
         lines[#lines + 1] = ("the migration succeeds in %s"):format(counted(report.migration.steps, "step"))
     end
     local failure = verdict.failure(report)
-    lines[#lines + 1] = failure and "warning: " .. failure
+    lines[#lines + 1] = failure and "error: " .. failure
     for _, warning in ipairs(verdict.warnings(report, kind)) do lines[#lines + 1] = "warning: " .. warning end
     lines[#lines + 1] = "`-w json` shows the full report"
     return verdict.printable(table.concat(lines, "\n"))
@@ -129,16 +128,12 @@ end
 -- A rehearsal changes nothing, so another node can repeat it.
 local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
 
---- Rehearses a policy or a plugin and prints the summary. Fails if the candidate raises new errors or the rehearsal
---- breaks, unless `is_forced` is set.
---- Returns the number of accepted requests that the candidate would reject, and whether a sample purchase
---- raises an error that --force does not cover.
+--- Rehearses a policy or a plugin and prints the summary. Fails if the rehearsal finds an error or breaks, unless
+--- `is_forced` is set.
 ---@param connection table
 ---@param kind "policy"|"plugin"
 ---@param words string[] The arguments of the verb `rehearse`.
 ---@param is_forced? boolean Whether the user gave --force.
----@return integer rejected
----@return boolean? sample_fails
 ---@return table? report
 function M.run(connection, kind, words, is_forced)
     local function send() -- A stream has no time limit.
@@ -153,22 +148,20 @@ function M.run(connection, kind, words, is_forced)
     local json, problem = send()
     if not json then
         -- The deployment says which permission it lacks.
-        if problem.code == "NOPERM" or problem.code == "NOAUTH" then return 0 end
+        if problem.code == "NOPERM" or problem.code == "NOAUTH" then return nil end
         if not is_forced then program.fail(problem.code, verdict.without_report(problem, kind)) end
         program.note("the rehearsal was skipped: " .. problem.message)
-        return 0
+        return nil
     end
     local report = host.json.decode(json)
-    local rejected, sample_fails = M.judge(report, kind, is_forced)
-    return rejected, sample_fails, report
+    M.judge(report, kind, is_forced)
+    return report
 end
 
 --- Does for a report what `run` does after its rehearsal.
 ---@param report table
 ---@param kind "policy"|"plugin"|"deployment"
 ---@param is_forced? boolean
----@return integer rejected
----@return boolean? sample_fails
 function M.judge(report, kind, is_forced)
     if not report.stopped then program.note(program.fitted(verdict.printable(summary(report)), io.stderr)) end
     local gap_text = gap(report, kind)
@@ -179,24 +172,6 @@ function M.judge(report, kind, is_forced)
         if message then program.fail("DENIED", message, hint) end
     elseif verdict.failure(report) then
         program.note("warning: " .. verdict.failure(report))
-    end
-    return report.refused_now.count, not is_forced and verdict.sample_error(report, kind) ~= nil
-end
-
---- Prints what a rehearsal has against a rollback, and then asks if there is a terminal.
----@param connection table
----@param kind "policy"|"plugin"
----@param args string[] The user's arguments after the verb.
-function M.before_rollback(connection, kind, args)
-    if program.has_option(args, "--no-test") or program.has_option(args, "--force") then return end
-    local others = program.without(args, { ["--yes"] = true, ["--dry-run"] = true })
-    local json = program.try(connection.call, connection,
-        program.join({ "usher:" .. kind, "rollback", "--check" }, others))
-    local warnings = json and host.json.decode(json).warnings or {}
-    for _, warning in ipairs(warnings) do program.note("warning: " .. warning) end
-    local may_ask = #others == #args and gate.has_person()
-    if warnings[1] and may_ask and not gate.confirm(connection, "Roll back anyway?") then
-        program.fail("DENIED", "nothing was rolled back")
     end
 end
 

@@ -123,7 +123,6 @@ end
 ---@param request ComparisonRequest
 ---@param out file* Where it will be written.
 ---@return string report
----@return boolean fails Whether a request fails with an error only under the new version.
 function M.report(request, out)
     local started_ms, started_cpu = native.now_ms(), os.clock()
     local options = { old = request.old, new = request.new, specs = request.specs, ran = request.ran,
@@ -137,28 +136,22 @@ function M.report(request, out)
     local show, erase = progress_line()
     local _ <close> = setmetatable({}, { __close = erase })
     options.progress = show
-    local text, result = host.require "usher.house.compare".run(options)
-    local report, fails = verdict.printable(text), false
-    for _, example in ipairs(result.examples) do
-        local difference = example.difference
-        if difference.kind == "decision" and difference.new == "fails" then fails = true end
-    end
-    return native.is_terminal(out) and wrapped(report, (native.terminal_size(out))) or report, fails
+    local report = verdict.printable((host.require "usher.house.compare".run(options)))
+    return native.is_terminal(out) and wrapped(report, (native.terminal_size(out))) or report
 end
 
 --- Prints a comparison before a deployment. Whatever goes wrong in it, the deployment goes on.
 ---@param o Invocation
 ---@param request_of fun(): ComparisonRequest
----@return boolean? fails As `report` returns it.
 function M.inform(o, request_of)
-    local ok, result, fails = pcall(function()
+    local ok, result = pcall(function()
         local request = request_of()
         request.is_brief = not o.compare
         return M.report(request, io.stderr)
     end)
     if ok then
         io.stderr:write(result)
-        return fails
+        return
     end
     local why = type(result) == "table" and result.message or tostring(result):match "[^\n]*"
     program.note(verdict.printable("the policies were not compared: " .. why))

@@ -64,12 +64,12 @@ local function print_plan(plan, say)
     io.stdout:flush()
 end
 
---- Specs have no sandbox, so those from another machine need the user's consent.
+--- Specs have no sandbox, so those from another machine run only if a person agrees to just that.
 ---@param source Source
 local function may_run_specs(o, source, connection)
     local is_own = not source.origin or source.commit and not git.is_remote(source.origin)
-    if is_own or o.yes then return true end
-    return gate.has_person() and gate.confirm(connection, "Run its specs, which have no sandbox?")
+    if is_own then return true end
+    return not o.yes and gate.has_person() and gate.confirm(connection, "Run its specs, which have no sandbox?")
         or source:may_run_specs()
 end
 
@@ -102,10 +102,7 @@ local function check(o, source, connection, plan, ran)
         problem.hint = (problem.hint or "") ~= "" and problem.hint or "--no-test skips it"
     end, connection.stream, connection, program.join({ "usher:rehearse-together" }, plan.transactions), {}))
     if ran then compare.with_rehearsal(ran, report) end
-    local _, sample_fails = rehearsal_text.judge(report, "deployment", o.force)
-    if sample_fails then
-        program.fail("DENIED", "nothing was applied, because a sample purchase fails", "--force overrides this check")
-    end
+    rehearsal_text.judge(report, "deployment", o.force)
 end
 
 ---@param output file* Where the plan was printed.

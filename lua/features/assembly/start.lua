@@ -16,6 +16,7 @@ local M = {}
 ---@field complete? fun(policy: table, spec: table): string? Changes the validated policy. Returns an error message if
 --- `spec` is invalid. It may add the members of BuiltInHooks.
 ---@field complete_ruleset? fun(set: Settings) Runs after `complete`, for the policy and for each of its rulesets.
+---@field deployment_error? fun(tx: Tx, candidate: table): string? Returns the certain harm of deploying a policy.
 ---@field skips? function Replaces the field of this name in engine/rule_runner.lua.
 ---@field record? function Replaces the field of this name in engine/kept_rules.lua.
 

@@ -5,7 +5,6 @@ local gate = require "console.gate"
 local host = require "base.host"
 local printers = require "console.output.printer"
 local program = require "console.program"
-local rehearsal_text = require "console.output.rehearsal_text"
 local safe_text = require "base.safe_text"
 
 local M = {}
@@ -64,12 +63,6 @@ end
 ---@return integer?
 function M.roll_back(o)
     local args, is_confirmed = program.without(o.words, { ["--yes"] = true }), program.has_option(o.words, "--yes")
-    if not is_confirmed and gate.has_person() then -- Otherwise the response has the warnings.
-        local connection <close> = cluster.connect(o)
-        if not cluster.defines(connection, "plugin") then
-            rehearsal_text.before_rollback(connection, "plugin", program.from(args, 2))
-        end
-    end
     local status, problem = program.try(command.send, o, program.join({ o.word }, args))
     if not problem then return status end
     local name = args[2]

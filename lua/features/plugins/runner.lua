@@ -325,6 +325,7 @@ function M.finish()
         local forget = disabled_plugins.forget_hook(entry.record, M.load_disabled)
         if forget then append(hooks, "forget", forget) end
     end
+    require("engine.plugin_extensions").run("replace_disabled", disabled, function(...) append(hooks, ...) end)
     -- These come last, so that the plugins' hooks still find their records.
     append(hooks, "forget", plugin_records.forget)
     local end_hold = ended_holds.hook(records)

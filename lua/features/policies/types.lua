@@ -42,6 +42,7 @@ object("PolicyVersion", "The result of a deployment or a rollback.", {
     RESTORED, ORIGIN, COMMIT,
     { "already?", "boolean", "True if these files were already active." },
     WARNINGS,
+    { "errors?", "string[]", "In a dry run, those of the warnings for which `policy deploy` needs `--force`." },
     INDEX,
 })
 
@@ -99,6 +100,8 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "first_failure?", "RehearsalExample", "The first request with such an error." },
     { "stopped?", "boolean", "True if `--quick` left out the requests after the fifth such error." },
     { "sample?", "RehearsalSample", "With `--quick`: the result of the sample purchases." },
+    { "mistakes?", "string[]", "The `errors` of a dry run of the deployment." },
+    { "refusal?", "string", "The error for which a deployment needs `--force`." },
     { "not_rebuilt", "integer", "The number of requests that could not be replayed: their state could not be rebuilt, "
         .. "the candidate plugin could not have been installed in it, "
         .. "or their result differs without the candidate too." },
@@ -130,6 +133,7 @@ object("RehearsalSample", "The first error in purchases of one seat with the can
     { "message?", "string", "The error message." },
     { "failed?", "boolean", "True if the candidate raised an error or exceeded a limit, and false for a rejection." },
     { "guest?", "boolean", "True if the buyer was a guest of the shop." },
+    { "made_up?", "boolean", "True if no open event had enough seats. A failure is then only advice." },
     { "command?", "string", "The command that failed." },
 })
 

@@ -116,9 +116,10 @@ end
 --- Returns warnings about prices that match no category, categories that have no price, and unmarked percentages.
 ---@param tx Tx
 ---@param candidate table The policy, as engine/policy.lua has normalized it.
----@return string[]|nil warnings Nil if there are none.
+---@return string[] warnings
+---@return string[] errors Those of the warnings that mean a wrong price.
 function M.of_policy(tx, candidate)
-    local warnings = json.list {}
+    local warnings, errors = json.list {}, json.list {}
     local groups, complete = group_events(tx, candidate)
     for _, group in ipairs(groups) do
         local unknown, unpriced = {}, {} -- The prices without a category, and the categories without a price.
@@ -129,18 +130,23 @@ function M.of_policy(tx, candidate)
             unknown[name] = complete and name ~= "default" and not group.categories[name] or nil
         end
         for name in pairs(group.categories) do
-            unpriced[name] = not (group.zones[name] or group.zones.default) or nil
+            unpriced[name] = not group.zones[name] or nil
         end
-        if next(unknown) then
+        local is_misspelled = next(unknown) and next(unpriced) and group.zones.default
+        if is_misspelled then
+            errors[#errors + 1] = ("these prices match no category of the events that use them: %s, while these "
+                .. "categories get the default price: %s"):format(names_text(unknown), names_text(unpriced))
+            warnings[#warnings + 1] = errors[#errors]
+        elseif next(unknown) then
             warnings[#warnings + 1] = ("these prices match no category of the events that use them: %s (they have %s)")
                 :format(names_text(unknown), names_text(group.categories))
         end
-        if next(unpriced) then
+        if next(unpriced) and not group.zones.default then
             warnings[#warnings + 1] = "these categories have no price and cannot be sold: " .. names_text(unpriced)
         end
     end
     warnings[#warnings + 1] = M.of_charges(M.rulesets_of(candidate))
-    return warnings[1] and warnings or nil
+    return warnings, errors
 end
 
 return M

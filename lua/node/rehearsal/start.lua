@@ -135,9 +135,11 @@ M.COLUMNS = { "requests", "same", "refused_now", "granted_now", "other_seats", "
 ---@param node table
 ---@param ctx table
 ---@param req { last?: integer, since?: string, quick?: boolean, limit_ms?: integer, needs_no_lines?: boolean }
----@param candidate { bundle?: string[], active?: string[], plugin?: string[], is_active?: boolean, profile?: integer }
+---@param candidate { bundle?: string[], active?: string[], plugin?: string[], is_active?: boolean, profile?: integer,
+--- mistakes?: string[] }
 --- `bundle` has the name and the text of each file of a policy, and `active` has those of the active policy. `plugin`
 --- has the plugins' names, and then the words that install them, as src/policy/trial/rehearse.h describes.
+--- `mistakes` has the `errors` of the policy's dry run.
 ---@return table? report
 ---@return any ...
 function M.run(node, ctx, req, candidate)
@@ -165,28 +167,30 @@ function M.run(node, ctx, req, candidate)
     end
     if not report then return nil, message, code, hint end
     hide_erased(node, report)
-    if sample[2] == "add-event" and report.sample and report.sample.code == "DENIED" then
-        report.sample.message = report.sample.message .. MADE_UP
+    if sample[2] == "add-event" and report.sample and report.sample.code then
+        report.sample.made_up, report.sample.message = true, report.sample.message .. MADE_UP
     end
+    report.mistakes = candidate.mistakes
+    report.refusal = verdict.failure(report)
     return report
 end
 
---- The time for a rehearsal that can only warn. Its caller may have a timeout of its own.
-local WARNING_MS = 10000
+--- The time for a rehearsal that must not hold up a repair. Its caller may have a timeout of its own.
+local REPAIR_MS = 10000
 
---- Tries the sample purchases after a change of an enabled plugin. Returns a warning if one raises an error.
+--- Tries the sample purchases with other settings of a plugin. Returns the message and the hint if they fail.
 ---@param node table
 ---@param ctx table
----@param plugin string
----@return string?
-function M.sample_error(node, ctx, plugin)
-    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = WARNING_MS },
-        { plugin = { plugin, "usher:change-plugin", plugin, "enable" }, is_active = true })
-    return verdict.sample_error(report or {}, "change")
+---@param words string[] The `plugin` of a candidate.
+---@return string? message
+---@return string? hint
+function M.refusal_of_change(node, ctx, words)
+    local report = M.run(node, ctx, { quick = true, last = 1, limit_ms = REPAIR_MS }, { plugin = words })
+    return verdict.refusal(report or {}, "change")
 end
 
---- Calls `deploy`, unless a rehearsal shows that the deployment would stop sales, or breaks. Returns the response with
---- the rehearsal's warnings, or nil, message, code and hint.
+--- Calls `deploy`, unless a rehearsal finds an error, or breaks. Returns the response with the rehearsal's warnings, or
+--- nil, message, code and hint.
 ---@param kind "policy"|"plugin"
 ---@param rehearse fun(options: { quick: boolean, needs_no_lines: boolean }): table?, ...
 ---@param deploy fun(): table?, ...
@@ -219,7 +223,7 @@ end
 function M.warning(kind, req, rehearse, roll_back)
     local planned = not (req.force or req.no_test) and roll_back(true)
     local report = planned and not planned.already
-        and rehearse({ quick = true, limit_ms = WARNING_MS }, planned) or {}
+        and rehearse({ quick = true, limit_ms = REPAIR_MS }, planned) or {}
     local response, message, code, hint = roll_back(req.check or nil)
     if not response then return nil, message, code, hint end
     local warnings = json.list(not req.check and response.warnings or {})

@@ -11,8 +11,6 @@ M.CLIENT = { name = M.CUSTOMER, access = "client" }
 --- The number of free seats that `commands` needs.
 M.SEATS = 3
 
-local FIRST_EVENTS = 3
-
 ---@alias TrialUser { name: string, access: string, guest?: string, role?: string }
 ---@alias TrialRun fun(user: TrialUser, ...: string): any, string?, string?, string?, table?
 ---@alias TrialMust fun(user: TrialUser, ...: string): any
@@ -114,20 +112,6 @@ function M.buy(node, market, event, is_quick)
         failure.text = ("a trial sale for event %s failed at %s"):format(event, failure.text)
     end
     return failure
-end
-
---- Tries the first events on sale. Returns why none can be sold if the reason is an error or a limit.
----@param node table
----@return string?
-function M.stoppage(node)
-    local market, fault = M.channel().market(node)
-    for i = 1, market and math.min(#market.events, FIRST_EVENTS) or 0 do
-        ---@cast market TrialMarket
-        local failure = M.buy(node, market, market.events[i], true)
-        if not failure then return nil end
-        if failure.fault == "error" or failure.fault == "limit" then fault = fault or failure end
-    end
-    return fault and fault.text
 end
 
 --- Returns purchases as commands for src/policy/trial/rehearse.h: a direct booking, and the steps of a checkout.

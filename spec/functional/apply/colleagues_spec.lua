@@ -76,6 +76,19 @@ describe("usher apply with two admins", function()
         assert.matches("nothing was applied.*meanwhile %(ada applied commit", apply(1, "ben"))
     end)
 
+    it("runs no specs of a repository's URL with --yes", function()
+        local mark = root .. "/spec-ran"
+        git(".", "clone", root .. "/ben", "stranger")
+        files.write(root .. "/stranger/policy/policy_spec.lua",
+            ('it("writes", function() io.open(%q, "w"):close() end)'):format(mark))
+        close_row("stranger", "S")
+        git("stranger", "tag", "v1")
+        local status, _, err = c:run("apply", ("file://%s/stranger#v1"):format(root), "--yes", "--dry-run", "--replace")
+        assert.equal(0, status, err)
+        assert.matches("its specs are not run", err)
+        assert.is_nil(io.open(mark))
+    end)
+
     it("reports a rollback until the next apply", function()
         assert.is_nil(c:must(1, "applied").changed_since)
         c:must(1, "rollback-policy", "--author", "ben")

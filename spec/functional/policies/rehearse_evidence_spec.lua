@@ -67,7 +67,7 @@ describe("the evidence of a rehearsal", function()
     it("counts a hold and its confirmation as one purchase", function()
         for _, verb in ipairs { "take", "confirm" } do
             local rules = ('rule { name = "no", on = %q, check = function() return false end }'):format(verb)
-            assert.matches("may stop all sales: it would have rejected 3 of the last 3 sales",
+            assert.matches("would have rejected 3 of the last 3 sales",
                 (deploy(policy { rules = rules }, "--dry-run")))
         end
     end)

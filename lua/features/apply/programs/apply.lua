@@ -23,13 +23,12 @@ return {
     options = {
         { "dry-run", "bool", help = "run all checks, and change nothing" },
         { "exit-code", "bool", help = "with `--dry-run`, only compare, and exit with status 3 if anything differs" },
-        { "yes", "bool", help = "do not ask, which is required without a terminal. "
-            .. "A remote repository's specs then run on this machine, without a sandbox" },
+        { "yes", "bool", help = "do not ask, which is required without a terminal" },
         { "no-test", "bool", help = "skip the specs, the rehearsal and the comparison" },
         compare.OPTION,
         { "replace", "bool", help = "apply even if the checkout lacks the commit that was applied last" },
         { "force", "bool",
-            help = "apply even if the rehearsal has new errors, or undoing a migration leaves changed data" },
+            help = "apply even if the rehearsal finds an error, or undoing a migration leaves changed data" },
         { "author", "string", meta = "WHO", help = "the name to record if the profile has no users" },
     },
     run = run,

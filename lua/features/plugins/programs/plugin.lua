@@ -241,7 +241,7 @@ local NAME = { "name", "string", help = "an installed plugin" }
 local SET = { "set", "string", many = true, meta = "SETTING=VALUE", help = "a setting" }
 local EXPECT = { "expect", "int", help = "fail unless revision N is active, where 0 means not installed" }
 local AUTHOR = { "author", "string", meta = "WHO", help = "the name to record if the profile has no users" }
-local FORCE = { "force", "bool", for_client = true, help = "go on even if the rehearsal has new errors" }
+local FORCE = { "force", "bool", for_client = true, help = "go on even if the rehearsal finds an error" }
 local YES = { "yes", "bool", for_client = true, help = "do not ask" }
 local DRY_RUN = { "dry-run", "bool", for_client = true, help = "change nothing" }
 local REQUEST = { "request", "string" }
@@ -346,7 +346,7 @@ return {
             options = {
                 { "unset", "string", many = true, meta = "SETTING", help = "return a setting to its default" },
                 { "quota", "int", meta = "MIB", help = "how much data the plugin may store" },
-                EXPECT,
+                FORCE, EXPECT,
             } },
         { name = "enable", args = { NAME }, options = { EXPECT }, summary = "Turn a plugin on again" },
         { name = "disable", args = { NAME }, options = { EXPECT }, summary = "Turn a plugin off" },

@@ -90,7 +90,12 @@ local function deploy_files(tx, req, files, extra, changed_version)
         if req.joint then req.joint.policy = candidate end
         local conflict = wrappers.conflict(candidate)
         if conflict then deny { code = "CONFLICT", message = conflict, hint = "rename one of the options" } end
-        local warnings = require("features.prices.price_warnings").of_policy(tx, candidate) or json.list {}
+        local warnings, errors = require("features.prices.price_warnings").of_policy(tx, candidate)
+        for _, feature in ipairs(require("engine.policy").features) do
+            local text = feature.deployment_error and feature.deployment_error(tx, candidate)
+            if text then warnings[#warnings + 1], errors[#errors + 1] = text, text end
+        end
+        extra.errors = tx.dry_run and errors[1] and errors or nil
         require("engine.named_places").add_warnings(warnings, tx, candidate)
         warnings[#warnings + 1] = setting_values.unused(candidate.declared_settings)
         local unknown = wrappers.unknown(candidate.wrappers or {}, candidate)

@@ -102,27 +102,6 @@ end
 
 -- ---- Deploying and rolling back --------------------------------------------------------------
 
---- Prints the warnings that a deployment would return, and tells whether there are any.
-local function show_warnings(connection, files)
-    local response = program.try(connection.call, connection, { "usher:deploy-policy", files, "--dry-run" })
-    local warnings = response and host.json.decode(response).warnings or {}
-    for _, warning in ipairs(warnings) do program.note("warning: " .. warning:gsub("%c", "?")) end
-    return #warnings > 0
-end
-
---- Asks if the rehearsal, the comparison or a warning suggests that the policy may stop sales or has a mistake.
-local function confirm_doubts(connection, files, o, rejected, sample_fails, has_new_error)
-    if o.yes or not gate.has_person() then return end
-    local has_warnings = not o.dry_run and show_warnings(connection, files)
-    local doubt = sample_fails and "A sample purchase fails with this policy."
-        or has_new_error and "A request of the comparison fails with this policy."
-        or rejected > 0 and "This policy would reject requests that succeeded before."
-        or has_warnings and "This policy may have a mistake."
-    if doubt and not gate.confirm(connection, doubt .. " Continue?") then
-        program.fail("DENIED", "nothing was deployed")
-    end
-end
-
 --- Sends `deploy-policy` or `rollback-policy`, and returns the response. These commands are safe to retry with a
 --- request ID, which the node's `policy deploy` is not.
 local function send_change(verb, connection, words)
@@ -172,19 +151,17 @@ local function deploy(o)
     if is_tested and source:may_run_specs() then require_passing_specs(path, ran) end
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    local rejected, sample_fails, rehearsal
-    if is_tested then
-        rejected, sample_fails, rehearsal = rehearsal_text.run(connection, "policy", { files }, o.force)
-    end
-    if (rejected or 0) > 0 and gate.has_person() then
+    local rehearsal = is_tested and rehearsal_text.run(connection, "policy", { files }, o.force) or nil
+    if rehearsal and rehearsal.refused_now.count > 0 and gate.has_person() then
         program.note "The policy decides only new requests. Existing orders do not change."
     end
-    local has_new_error = ran and compare.inform(o, function()
-        local request = comparison.in_cluster(connection, nil, texts)
-        request.specs, request.ran = compare.read_specs(source.path), compare.with_rehearsal(ran, rehearsal)
-        return request
-    end)
-    if is_tested then confirm_doubts(connection, files, o, rejected, sample_fails, has_new_error) end
+    if ran then
+        compare.inform(o, function()
+            local request = comparison.in_cluster(connection, nil, texts)
+            request.specs, request.ran = compare.read_specs(source.path), compare.with_rehearsal(ran, rehearsal)
+            return request
+        end)
+    end
     printer:print(send_change("deploy", connection, program.join({ files }, o.sent,
         source.origin and review(connection, source, files, o) or {})))
     if gate.has_person() and not o.dry_run then program.note "The policy is active now." end
@@ -206,12 +183,25 @@ local function confirm_further_rollback(connection, args)
     return { "--expect", tostring(newest.version) }
 end
 
+--- Prints what a rehearsal has against a rollback. A person is asked only before all rules and prices are lost.
+local function advise_on_rollback(connection, args)
+    if program.has_option(args, "--no-test") or program.has_option(args, "--force") then return end
+    local others = program.without(args, { ["--yes"] = true, ["--dry-run"] = true })
+    local planned = host.json.decode(program.try(connection.call, connection,
+        program.join({ "usher:policy", "rollback", "--check" }, others)) or "{}")
+    for _, warning in ipairs(planned.warnings or {}) do program.note("warning: " .. warning) end
+    local may_ask = planned.restored == 0 and args[1] ~= "0" and #others == #args and gate.has_person()
+    if may_ask and not gate.confirm(connection, "Restore the default policy?") then
+        program.fail("DENIED", "nothing was rolled back")
+    end
+end
+
 local function roll_back(o)
     local args = program.join(o.args, o.given)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
     local expected = confirm_further_rollback(connection, args)
-    rehearsal_text.before_rollback(connection, "policy", args)
+    advise_on_rollback(connection, args)
     printer:print(send_change("rollback", connection, program.join(o.args, o.sent, expected)))
 end
 
@@ -276,7 +266,7 @@ local function diff_policies(o)
         io.stdout:flush()
         request.moves = asked.moves
         local out = is_text and io.stdout or io.stderr
-        out:write("\n", (compare.report(request, out)))
+        out:write("\n", compare.report(request, out))
     end
     if is_path(first) and is_path(second) then
         syntax.parse({ name = o.form.name, summary = "", args = { { "old", "file" }, { "new", "file" } } },
@@ -313,7 +303,7 @@ local CHANGE = {
     { "author", "string", min = 1, meta = "WHO", help = "the name to record if the profile has no users" },
     { "no-test", "bool", for_client = true, help = "skip the specs, the rehearsal and the comparison" },
     { "yes", "bool", for_client = true, help = "do not ask" },
-    { "force", "bool", for_client = true, help = "go on even if the rehearsal has new errors" },
+    { "force", "bool", for_client = true, help = "go on even if the rehearsal finds an error" },
     { "dry-run", "bool", help = "change nothing" },
     { "request", "string", min = 1, meta = "ID", help = "an ID that makes retries safe" },
 }

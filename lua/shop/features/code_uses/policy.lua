@@ -6,5 +6,7 @@ local function complete(validated, spec)
     return invalid and "codes: " .. invalid
 end
 
+local function deployment_error(tx, candidate) return require "features.code_uses.switched_off"(tx, candidate) end
+
 ---@type PolicyFeature
-return { order = 20, keys = { "codes" }, complete = complete }
+return { order = 20, keys = { "codes" }, complete = complete, deployment_error = deployment_error }

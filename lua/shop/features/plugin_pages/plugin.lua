@@ -13,11 +13,7 @@ local function prepare(prepared, definition, guard)
 end
 
 --- What the shop loses with the last plugin that has a key in its `shop` section.
-local LOSSES = {
-    payment = "no payment provider is left, so guests can now book priced tickets without paying; if they should "
-        .. "not pay at the door, close the sales until you have one again",
-    sends_mail = "no plugin is left that mails the tickets, so buyers now get no mail",
-}
+local LOSSES = { sends_mail = "no plugin is left that mails the tickets, so buyers now get no mail" }
 
 local function add_losses(warnings, tx, record)
     local is_offered = {}

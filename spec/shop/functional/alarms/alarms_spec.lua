@@ -1,5 +1,6 @@
 -- Labels: slow
 --- Breaks a venue on one node, and tests what its admin is told. Each check stands for a minute.
+local cluster = require "spec.support.cluster"
 local files = require "spec.support.files"
 local json = require "cjson"
 local plugin_cluster = require "spec.support.plugin_cluster"
@@ -142,18 +143,14 @@ describe("a watched venue", function()
         assert.matches("Resolved", only(venue:pass(2)))
     end)
 
-    it("tells that guests book unpaid while the only provider is disabled", function()
+    it("tells that guests cannot buy while the only provider is disabled", function()
         c:must(1, "plugin", "disable", "acme")
         finally(function()
             c:must(1, "plugin", "enable", "acme")
             venue:deploy()
         end)
-        assert.matches("Problem: guests can book without paying.*acme.*plugin enable acme", only(venue:pass(2)))
-        venue:deploy "hooks = { booked = function(tx) if tx.user.guest then deny 'pay first' end end }"
-        assert.matches("Resolved", only(venue:pass(2)))
         venue:deploy "rules = { function(tx) return not tx.user.guest end }" -- As a waiting room does.
-        assert.matches("has just succeeded", sales_row())
-        assert.matches("Problem: guests can book without paying", only(venue:pass(3)))
+        assert.matches("Problem: guests cannot buy priced tickets.*acme.*plugin enable acme", only(venue:pass(2)))
         venue:deploy "price = function() return 0 end"
         assert.matches("Resolved", only(venue:pass(2)))
     end)
@@ -248,15 +245,15 @@ describe("a watched venue", function()
         venue:pass(2)
     end)
 
-    it("warns the admin who takes away the last payment provider", function()
-        assert.matches("without paying", c:must(1, "plugin", "disable", "acme").warnings[1])
-        c:must(1, "plugin", "enable", "acme")
+    it("asks before it removes the last payment provider", function()
         venue:install("second", 'return plugin { name = "second", shop = { payment = function() end } }')
-        assert.is_nil(c:must(1, "plugin", "disable", "acme").warnings)
-        finally(function() c:must(1, "plugin", "enable", "acme") end)
-        local status, out, err = c:run("plugin", "remove", "second", "--purge")
-        assert.equal(0, status)
-        assert.matches("no payment provider is left", out .. err)
+        assert.equal(0, (c:run("plugin", "remove", "second")))
+        for _, line in ipairs { { "plugin", "remove", "acme" }, { "change-plugin", "acme", "remove" } } do
+            local status, _, err = process.run { cluster.usher, "--at", c:addresses(), table.unpack(line) }
+            assert.equal(1, status)
+            assert.matches("last payment provider.*pay at the door.*%-%-yes", err)
+        end
+        assert.is_true(c:must(1, "plugins", "acme").enabled)
     end)
 
     it("warns of a mail layout that cannot be rendered, and tells before a buyer misses a mail", function()

@@ -3,8 +3,6 @@
 local cluster = require "spec.support.cluster"
 local json = require "cjson"
 local process = require "spec.support.process"
-local terminal = require "spec.support.terminal"
-local uv = require "luv"
 
 local GOOD = "return policy { price = function() return 5000 end }"
 local BROKEN = "return policy { price = function() return 1999 * 0.9 end }"
@@ -46,9 +44,8 @@ describe("the rehearsal before a deployment", function()
     end)
     teardown(function() c:close() end)
 
-    it("warns if nothing was sold and a sample purchase fails", function()
-        expect(0, "warning: this policy may STOP ALL SALES: a sample purchase fails: INTERNAL", deploy(BROKEN))
-        expect(0, "SALES TO GUESTS: a sample purchase fails: INTERNAL .*no confirmation", deploy(CONFIRM_FAILS))
+    it("refuses a failing sample purchase, unless its event is made up", function()
+        expect(0, "warning: a sample purchase fails: INTERNAL .*a made%-up one", deploy(BROKEN))
         expect(0, "warning: a sample purchase fails: DENIED .*a made%-up one",
             deploy "return policy { rules = { function() return false end } }")
         assert.not_matches("warning", expect(0, "no recorded requests", deploy(GOOD)))
@@ -59,49 +56,49 @@ describe("the rehearsal before a deployment", function()
         expect(0, "no recorded requests", deploy(GOOD))
         c:must(1, "remove-event", "floor")
         c:must(1, "add-event", "e", '[{"row":"A","seats":9}]', "--currency", "EUR")
-        expect(0, "STOP ALL SALES: a sample purchase fails: INTERNAL .*plugin.lua:2", install("", "order.x.y"))
+        expect(1, "DENIED nothing was deployed, because a sample purchase fails: INTERNAL.*%-%-force", deploy(BROKEN))
+        expect(1, "fails for a guest: INTERNAL .*no confirmation", deploy(CONFIRM_FAILS))
+        expect(1, "nothing was installed, because a sample purchase fails.*plugin.lua:2", install("", "order.x.y"))
         assert.not_matches("warning", expect(0, "rehearsed", install("", "50")))
     end)
 
-    it("asks at a terminal before it deploys a policy with a warning", function()
-        local versions = #c:must(1, "policies")
-        cluster.write(c.dir .. "/typo.lua",
-            'return policy { price = require("usher.rules").price_zones { default = 5000, balkony = 9000 } }')
-        local t = terminal.start({ cluster.usher, "--at", c:addresses(), "policy", "deploy",
-            c.dir .. "/typo.lua" }, { dir = uv.cwd() .. "/" .. c.dir, width = 150 })
-        finally(function() t:close() end)
-        assert.matches("match no category.*balkony", t:wait "Continue? [y/N]")
-        t:line "n"
-        t:wait "nothing was deployed"
-        assert.equal(versions, #c:must(1, "policies"))
+    it("refuses a misspelled category only if a category gets the default price", function()
+        local ZONES = 'return policy { price = require("usher.rules").price_zones { default = 5000, %s } }'
+        c:must(1, "add-event", "zoned", '[{"row":"A","seats":2,"category":"stalls"}]')
+        finally(function() c:must(1, "remove-event", "zoned") end)
+        expect(1, "nothing was deployed, because .*stals.*default price: stalls", deploy(ZONES:format "stals = 1"))
+        assert.matches("^DENIED .*stals", select(2, c:call(1, "policy", "deploy", ZONES:format "stals = 1")))
+        cluster.write(c.dir .. "/installation.lua", 'return { policy = { source = "mine.lua" } }')
+        local status, _, err = c:run("apply", c.dir, "--yes")
+        expect(1, "nothing was deployed, because .*stals", status, err)
+        expect(0, "stals", deploy(ZONES:format "stals = 1", "--force"))
+        expect(0, "", deploy(ZONES:format "stalls = 1, balkony = 2"))
+        assert.equal(0, (c:run("policy", "rollback")))
     end)
 
-    it("asks at a terminal if the comparison finds an error", function()
-        cluster.write(c.dir .. "/crash.lua", [[return policy { price = function() return 5000 end, commands = {
-            command { name = "crash", summary = "Crash", args = { { "event", "event" } },
-                run = function(_, req) return req.event.x.y end } } }]])
-        local t = terminal.start({ cluster.usher, "--at", c:addresses(), "policy", "deploy",
-            c.dir .. "/crash.lua" }, { dir = uv.cwd() .. "/" .. c.dir, width = 150 })
-        finally(function() t:close() end)
-        t:wait("of the comparison fails with this policy. Continue? [y/N]", 60)
-        t:line "n"
-        t:wait "nothing was deployed"
+    it("refuses a policy without codes while a code is valid", function()
+        expect(0, "", deploy "return policy { codes = {} }")
+        c:must(1, "set-code", "CARD-7K2M9QX4", "gift-card", "--amount", "5000", "--currency", "EUR")
+        expect(1, "nothing was deployed, because the policy lacks `codes = {}`", deploy(GOOD))
+        c:must(1, "remove-code", "CARD-7K2M9QX4")
+        c:must(1, "set-code", "OLD-7K2M9QX4", "voucher", "--percent", "10", "--to", "2020-01-01T00:00:00Z")
+        expect(0, "", deploy(GOOD))
     end)
 
-    it("warns if only a ticket type or an order without tickets fails", function()
+    it("refuses if only a ticket type or an order without tickets fails", function()
         local SEATED = "return policy { hooks = { booked = function(tx, o) tx:set(o.id, o.seats[1].label) end } }"
-        expect(0, "fails for some ticket types or categories: INTERNAL a price function", deploy [[return policy {
+        expect(1, "fails for some ticket types or categories: INTERNAL a price function", deploy [[return policy {
             types = { "child" }, price = function(_, _, place) return place.type and 1999 * 0.5 or 1999 end }]])
         assert.not_matches("warning", expect(0, "", deploy(SEATED)))
         process.wait_for("items", 30, function()
             return c:call(1, "set-item", "book", '{"name":"Book","price":5,"currency":"EUR"}')
         end)
         expect(0, "", deploy(GOOD))
-        expect(0, "fails for an order without tickets.*INTERNAL", deploy(SEATED))
+        expect(1, "fails for an order without tickets.*INTERNAL", deploy(SEATED))
         assert.not_matches("warning", expect(0, "", deploy(GOOD)))
     end)
 
-    it("warns if only standing tickets or one ruleset fail", function()
+    it("refuses if only standing tickets or one ruleset fail", function()
         local GALA = "return policy { rulesets = { gala = { %s } }, %s }"
         expect(0, "", deploy(GALA:format("", "")))
         c:must(1, "add-event", "gig", '{"rows":[{"row":"A","seats":2}],"areas":[{"name":"FLOOR","capacity":5}]}')
@@ -110,9 +107,9 @@ describe("the rehearsal before a deployment", function()
             for _, event in ipairs { "gig", "gala" } do c:must(1, "remove-event", event) end
             deploy(GOOD)
         end)
-        expect(0, "fails for standing tickets: INTERNAL .*'row'", deploy(GALA:format("",
+        expect(1, "fails for standing tickets: INTERNAL .*'row'", deploy(GALA:format("",
             "rules = { function(_, ask) return ask.seats[1].row.name ~= 'Z' end }"), "--dry-run"))
-        expect(0, "a sample purchase fails: INTERNAL .*no gala",
+        expect(1, "a sample purchase fails: INTERNAL .*no gala",
             deploy(GALA:format("rules = { function() error 'no gala' end }", ""), "--dry-run"))
     end)
 
@@ -124,7 +121,7 @@ describe("the rehearsal before a deployment", function()
         assert.equal(before, c:must(1, "policies")[1].version)
         expect(0, "warning: 1 request would fail", deploy(BROKEN, "--force"))
         assert.matches("^INTERNAL", select(2, c:call(1, "book", "e", "bob", "A2")))
-        expect(0, "rehearsed", deploy(BROKEN .. " -- Its errors are not new."))
+        expect(1, "because a sample purchase fails", deploy(BROKEN .. " -- Its errors are not new."))
         expect(0, "rehearsed", deploy(GOOD))
         expect(1, "2 requests would fail", deploy(BROKEN))
         assert.equal(0, (c:run("policy", "rollback")))
@@ -164,7 +161,7 @@ describe("the rehearsal before a deployment", function()
     it("warns about a policy that rejects all sales, and shows what prices become", function()
         expect(0, "cost 50 instead of 5000 in total.*for example `book e ann A1`: 50 instead of 5000",
             deploy("return policy { price = function() return 50 end }", "--dry-run"))
-        expect(0, "warning: this policy may stop all sales: it would have rejected 1 of the last 1 sale",
+        expect(0, "warning: this policy would have rejected 1 of the last 1 sale",
             deploy("return policy { rules = { function() return false end } }", "--dry-run"))
         expect(0, "warning: this policy would have rejected 1 of the last 1 sale",
             deploy("return policy { rules = { function(_, ask) return ask.customer ~= 'ann' end } }", "--dry-run"))
@@ -191,18 +188,17 @@ describe("the rehearsal before a deployment", function()
         assert.equal(plugin, c:must(1, "plugins", "points").revision)
     end)
 
-    it("warns about errors on paths that no recent request took, but not about rejections there", function()
+    it("refuses errors on paths that no recent request took, but not rejections there", function()
         local broken = FOR_GUESTS:format("", "error 'no guests'")
-        expect(0, "SALES TO GUESTS: .*no guests", deploy(broken, "--dry-run"))
+        expect(1, "for a guest: .*no guests", deploy(broken, "--dry-run"))
         assert.not_matches("warning",
             expect(0, "rehearsed", deploy(FOR_GUESTS:format("", "return false"), "--dry-run")))
-        expect(0, "STOP ALL SALES: .*no confirmation", deploy(FOR_GUESTS:format(
+        expect(1, "sample purchase fails: .*no confirmation", deploy(FOR_GUESTS:format(
             "hooks = { confirm = function() error 'no confirmation' end },", "return false"), "--dry-run"))
-        assert.matches("SALES TO GUESTS: .*no guests", c:must(1, "policy", "deploy", broken).warnings[1])
-        assert.is_nil(c:must(1, "policy", "deploy", GOOD).warnings)
+        assert.matches("^DENIED .*no guests", select(2, c:call(1, "policy", "deploy", broken)))
     end)
 
-    it("warns if a plugin fails only for a customer who has one of its earlier records", function()
+    it("refuses a plugin that fails only for a customer who has one of its earlier records", function()
         local source = [[return plugin { name = "club", usher = "0.5", records = { member = {} },
             commands = { command { name = "enrol", run = function(tx) tx:records "member":put("kim", { n = 1 }) end } },
             hooks = { booked = function(tx, order)
@@ -210,32 +206,35 @@ describe("the rehearsal before a deployment", function()
                 if member then tx:set("last", member.%s + 1) end
             end } }]]
         local function upgrade(field)
-            return c:must(1, "plugin", "install", json.encode { ["plugin.lua"] = source:format(field) }, "--yes")
+            return c:call(1, "plugin", "install", json.encode { ["plugin.lua"] = source:format(field) }, "--yes")
         end
         finally(function() c:must(1, "plugin", "remove", "club", "--purge") end)
-        upgrade "n"
+        assert(upgrade "n")
         process.wait_for("its command is known", 30, function() return c:call(1, "enrol") end)
-        assert.matches("fails for a customer who is already known: INTERNAL .*'visits'", upgrade "visits".warnings[1])
+        assert.matches("fails for a customer who is already known: INTERNAL .*'visits'", select(2, upgrade "visits"))
     end)
 
-    it("warns if a plugin's new setting makes a trial sale fail", function()
+    it("refuses a plugin's setting that makes a sample purchase fail", function()
         c:must(1, "add-event", "open", '[{"row":"A","seats":4}]')
         finally(function() c:must(1, "remove-event", "open") end)
         c:must(1, "plugin", "install", json.encode { ["plugin.lua"] = [[return plugin { name = "fee",
             settings = { per = { "int", default = 2 } },
             hooks = { take = function(tx) tx:set("x", 100 // tx.plugin.settings.per) end } }]] }, "--yes")
-        local status, out = c:run("plugin", "set", "fee", "per=0")
-        expect(0, "this change may STOP ALL SALES: .*plugin.lua:3", status, out)
+        local status, _, err = c:run("plugin", "set", "fee", "per=0", "--yes")
+        expect(1, "nothing was changed, because .*plugin.lua:3", status, err)
+        c:must(1, "book", "open", "dan", "A1", "--dry-run")
+        assert.equal(0, (c:run("plugin", "set", "fee", "per=0", "--force")))
+        assert.matches("^INTERNAL", select(2, c:call(1, "book", "open", "dan", "A1", "--dry-run")))
         assert.is_nil(c:must(1, "plugin", "set", "fee", "--unset", "per").warnings)
     end)
 
-    it("warns if a plugin's new setting breaks only sales outside the shop", function()
+    it("refuses a plugin's setting that breaks only sales outside the shop", function()
         c:must(1, "plugin", "install", json.encode { ["plugin.lua"] = [[return plugin { name = "direct",
             settings = { per = { "int", default = 2 } }, rules = { function(tx, ask)
                 return ask.after == "held" or ask.command == "sell" or 100 // tx.plugin.settings.per > 0
             end } }]] }, "--yes")
         finally(function() c:must(1, "plugin", "remove", "direct") end)
-        assert.matches("STOP ALL SALES: .*plugin.lua:3", c:must(1, "plugin", "set", "direct", "per=0").warnings[1])
+        assert.matches("^DENIED .*plugin.lua:3", select(2, c:call(1, "plugin", "set", "direct", "per=0")))
     end)
 
     it("stops after a few errors, because each may be an endless loop", function()

@@ -42,7 +42,7 @@ end
 
 local function rehearse(ctx, req)
     if #req.changes > TRANSACTIONS_MAX then return nil, "there are too many transactions", "BADARG" end
-    local words, names, active = { "" }, {}, nil
+    local words, names, active, mistakes = { "" }, {}, nil, nil
     for i, text in ipairs(req.changes) do
         local planned, message, code, hint = usher.call("usher:deploy-together",
             { text, dry_run = true, later = i > 1 or nil })
@@ -51,10 +51,12 @@ local function rehearse(ctx, req)
             names[#names + 1] = (plugin.enabled == false and "!" or "") .. plugin.name
         end
         active = active or planned.policy and active_policy()
+        mistakes = mistakes or planned.policy and planned.policy.errors
         table.move({ "usher:deploy-together", text, "" }, 1, 3, #words + 1, words)
     end
     words[1] = table.concat(names, " ")
-    local report, message, code, hint = rehearsal.run(node, ctx, { quick = true }, { plugin = words, active = active })
+    local report, message, code, hint = rehearsal.run(node, ctx, { quick = true },
+        { plugin = words, active = active, mistakes = mistakes })
     if not report then return nil, message, code, hint end
     report.active = node.policy().version
     return report, { columns = rehearsal.COLUMNS }

@@ -3,7 +3,6 @@
 --- builds that object from the plugin's folder.
 local node = ...
 local rehearsal = node.require "node.rehearsal.start"
-local trial_sale = node.require "node.rehearsal.trial_sale"
 local updater = node.require "features.plugins.node.updater"
 local verdict = node.require "node.rehearsal.verdict"
 
@@ -68,13 +67,28 @@ local function change(req, extra)
     return call("change-plugin", arguments)
 end
 
+--- Returns the message and the hint if a sample purchase would fail with these settings.
+local function refusal_of_settings(req, ctx, assignments)
+    local name = req.words[1]
+    local planned = call("change-plugin", { name, "set", set = assignments, unset = req.unset, dry_run = true })
+    if not planned or planned.already or not planned.enabled then return nil end
+    local words = { name, "usher:change-plugin", name, "set" }
+    for _, assignment in ipairs(assignments) do words[#words + 1] = "--set=" .. assignment end
+    for _, setting in ipairs(req.unset) do words[#words + 1] = "--unset=" .. setting end
+    return rehearsal.refusal_of_change(node, ctx, words)
+end
+
 --- Implements `plugin set`, which changes a plugin's settings. Each SETTING=VALUE may be given as an argument or with
---- --set. The trial sale runs afterwards, so that it delays no repair.
+--- --set.
 function verbs.set(req, ctx)
     -- Append the arguments after the plugin's name to the values of --set.
     local assignments = table.move(req.words, 2, #req.words, #req.set + 1, req.set)
     if not assignments[1] and not req.unset[1] and not req.quota then
         return nil, "usage: plugin set NAME SETTING=VALUE... [--unset SETTING] [--quota MIB]", "BADARG"
+    end
+    if not req.force and (assignments[1] or req.unset[1]) then
+        local refusal, advice = refusal_of_settings(req, ctx, assignments)
+        if refusal then return nil, refusal, "DENIED", advice end
     end
     local response, message, code, hint = change(req, { set = assignments, unset = req.unset, quota = req.quota })
     if not response then return nil, message, code, hint end
@@ -85,9 +99,6 @@ function verbs.set(req, ctx)
     for _, row in ipairs(call("plugin-checks", { linearizable = true }) or {}) do
         if row.check == response.name .. "/settings" and row.status ~= "ok" then warn(row.text) end
     end
-    local text = trial_sale.stoppage(node)
-    text = text and "this change may STOP ALL SALES: " .. text or rehearsal.sample_error(node, ctx, response.name)
-    if text then warn(text) end
     return response
 end
 
@@ -152,8 +163,8 @@ local FORMS = {
         set = true, force = true, expect = true, author = true },
     rehearse = { "BUNDLE|NAME [--set SETTING=VALUE]... [--last N | --since TIME]", 1, 1,
         set = true, last = true, since = true, quick = true },
-    set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB]", 1, math.huge,
-        set = true, unset = true, quota = true, expect = true },
+    set = { "NAME SETTING=VALUE... [--unset SETTING]... [--quota MIB] [--force]", 1, math.huge,
+        set = true, force = true, unset = true, quota = true, expect = true },
     enable = { "NAME", 1, 1, expect = true },
     disable = { "NAME", 1, 1, expect = true },
     rollback = { "NAME [REVISION] [--set SETTING=VALUE]... [--yes] [--force]", 1, 2,
@@ -168,7 +179,7 @@ local OPTIONS = {
         help = "for set: return a setting to its default" },
     { "quota", "int", meta = "MIB", help = "for set: how much data the plugin may store" },
     { "yes", "bool", help = "for install and rollback: do it without confirmation" },
-    { "force", "bool", help = "for install and rollback: do it whatever a rehearsal would find" },
+    { "force", "bool", help = "for install, set and rollback: do it whatever a rehearsal would find" },
     { "check", "bool", help = "for rollback: change nothing, and return the warnings of its rehearsal" },
     { "purge", "bool", help = "for remove: also delete the plugin's data" },
     { "expect", "int", meta = "N", help = "fail unless revision N is active; 0 means not installed" },
@@ -211,7 +222,7 @@ return command {
     example = "plugin list",
     description = [[Manages the cluster's plugins. `check` loads a plugin and shows the permissions that it requests,
         and `install` installs or upgrades it. `list` and `show` describe the installed plugins. `set` changes
-        settings, and warns if a trial sale then raises an error.
+        settings, unless a sample purchase fails with them.
         `disable` turns a plugin off and `enable` turns it on again. `rollback` activates an earlier revision, and
         `remove` uninstalls a plugin. `rehearse` replays recent requests with a plugin and migrates a copy of its data,
         and installs nothing. The command `plugin-set` changes no settings: it writes one of a plugin's stored values.
@@ -229,7 +240,7 @@ return command {
     errors = {
         BADARG = "The arguments do not fit the verb, the plugin does not load, or a setting is missing or invalid.",
         DENIED = "`install` needs `--yes`, and so does a `rollback` that cannot restore all data. "
-            .. "`install` also fails if its rehearsal has new errors.",
+            .. "`install` and `set` also fail if their rehearsal finds an error.",
         NOTFOUND = "The plugin, the revision or the file does not exist.",
         CONFLICT = "The active revision is not the expected one, or an upgrade is not final yet.",
     },

@@ -189,11 +189,13 @@ local function replay(req, ctx)
     end
     if not files then return nil, version_or_message, code, hint end
     local active = policy_of() or {}
+    local is_new = source and not version_of(source)
+    local planned = is_new and usher.call("usher:deploy-policy", { source, dry_run = true }) or {}
     local report, message
     -- For `policy profile`, the replay also counts the instructions of each source line.
     report, message, code, hint = rehearsal.run(node, ctx, req,
         { bundle = rehearsal.flattened(files), active = rehearsal.flattened(active),
-            is_active = not diff.changed_files(active, files)[1],
+            is_active = not diff.changed_files(active, files)[1], mistakes = planned.errors,
             profile = req.verb == "profile" and 1 or nil })
     if not report then return nil, message, code, hint end
     report.candidate = type(version_or_message) == "number" and version_or_message or nil
@@ -354,7 +356,7 @@ return command {
             help = "the name to record as the author if the profile has no users" },
         { "no-test", "bool", help = "for deploy and rollback: skip the specs and the rehearsal" },
         { "check", "bool", help = "for rollback: change nothing, and return the warnings of its rehearsal" },
-        { "force", "bool", help = "for deploy: deploy even if the rehearsal has new errors" },
+        { "force", "bool", help = "for deploy: deploy even if the rehearsal finds an error" },
         { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
         { "only", "string", means = "text", meta = "FILE", help = "for show: print only this file" },
         { "last", "int", meta = "N", help = "for rehearse and profile: replay the last N requests (1000)" },
@@ -363,7 +365,7 @@ return command {
     },
     errors = {
         BADARG = "The arguments do not fit the verb, or the policy does not load.",
-        DENIED = "The rehearsal with which `deploy` begins has new errors.",
+        DENIED = "The rehearsal with which `deploy` begins finds an error.",
         NOTFOUND = "The version or the file is not stored.",
         CONFLICT = "The newest version is not the expected one, or the policy lacks a ruleset that an event uses.",
     },

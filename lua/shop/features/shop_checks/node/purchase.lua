@@ -46,7 +46,7 @@ end
 ---@return boolean? is_sold
 ---@return TrialFailure?
 local function buy(node, shop, user, event, seats, offer)
-    local is_paying, is_unpaid = false, false
+    local is_paying = false
     local is_sold, failure = try(node, function(must, run)
         local order = fill_in(must, user, event, seats)
         if user.guest and order.status == "held" then shop.hold_ms[event] = order.expires_at - now() end
@@ -63,7 +63,7 @@ local function buy(node, shop, user, event, seats, offer)
                     attempt.status, attempt.reason or "it was not settled") }
             end
         else
-            is_unpaid = due > 0 and not shop.offers[1] and shop.is_open and not shop.has_own_checkout
+            shop.lacks_method[event] = due > 0 and not shop.offers[1] and shop.is_open and not shop.has_own_checkout
             must(shop.has_own_checkout and CLIENT or user, "confirm", order.order, "--metadata", trial_sale.CONTACT)
         end
         if user.guest then return must(user, "usher:tickets", order.order) end
@@ -71,8 +71,6 @@ local function buy(node, shop, user, event, seats, offer)
     end)
     -- Only a rule or a hook has a reason to reject the payment of a fresh hold.
     if failure and is_paying and failure.code == "CONFLICT" and not failure.rule then failure.fault = "payment" end
-    -- The program's booking counts only if the guest was turned away before the last step.
-    if is_unpaid and shop.books_unpaid[event] == nil then shop.books_unpaid[event] = is_sold ~= nil end
     return is_sold and true, failure
 end
 
@@ -88,7 +86,7 @@ end
 ---@field has_own_checkout boolean Whether the venue's own server confirms their holds.
 ---@field offers { plugin: string, payment: table }[] The payment methods.
 ---@field has_prices table<string, boolean> By event, whether any seat has a price.
----@field books_unpaid table<string, boolean> By event, whether a trial has booked priced tickets for lack of a method.
+---@field lacks_method table<string, boolean> By event, whether a trial had no way to pay for priced tickets online.
 ---@field hold_ms table<string, integer> By event, how long a guest's hold has lasted in a trial.
 
 --- Returns what the shop offers, as a guest would read it.
@@ -98,7 +96,7 @@ end
 function M.shop(node)
     local profile = node.config()
     local web = profile.web or {}
-    local shop = { events = {}, offers = {}, has_prices = {}, books_unpaid = {}, hold_ms = {}, is_nearly_full = {},
+    local shop = { events = {}, offers = {}, has_prices = {}, lacks_method = {}, hold_ms = {}, is_nearly_full = {},
         has_own_checkout = web.checkout ~= nil,
         is_open = web.shop and true or profile.web ~= nil and web.shop == nil and not next(profile.users or {}) }
     return try(node, function(must)

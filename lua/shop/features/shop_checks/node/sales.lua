@@ -6,6 +6,7 @@ local payment_keys = require "features.online_payments.stored"
 local plugin_keys = require "features.plugins.stored"
 local provider_pings = require "features.shop_checks.node.provider_pings"
 local purchase = require "features.shop_checks.node.purchase"
+local requires_payment = require "features.online_payments.requires_payment"
 local trial_sale = require "node.rehearsal.trial_sale"
 
 local CHANGES_MIN = 5 -- A guest looks for seats, holds them, answers questions, enters an address and pays.
@@ -42,11 +43,11 @@ local function samples()
     } or {}
 end
 
---- Returns an event for which a trial has booked without paying.
+--- Returns an event for which a trial had no way to pay.
 ---@param shop TrialShop
 local function unpaid_event(shop)
     for _, event in ipairs(shop.events) do
-        if shop.books_unpaid[event] then return event end
+        if shop.lacks_method[event] then return event end
     end
 end
 
@@ -129,12 +130,13 @@ local function add_mistakes(rows, node, shop)
         warn("holds", 2, ("a guest's hold for event %s ends after %.0f seconds, too soon to pay"):format(event,
             shop.hold_ms[event] / 1000), "raise `hold_ttl` and `hold_max` in the policy, or run `policy rollback`")
     end
-    local provider = unpaid_event(shop) and disabled.without_substitute(node, "payment")
-    if provider then
-        warn("unpaid", 1,
-            ("guests can book without paying, because the payment provider %s is disabled"):format(provider),
-            ("run `plugin enable %s`, or close the sales; if guests should pay at the door, remove the plugin")
-                :format(provider))
+    local has_none_enabled = unpaid_event(shop) and disabled.without_substitute(node, "payment")
+    for _, provider in ipairs(has_none_enabled and disabled.offering(node, "payment") or {}) do
+        if requires_payment(provider) then
+            return warn("unpaid", 1,
+                ("guests cannot buy priced tickets, because the payment provider %s is disabled"):format(provider.name),
+                ("run `plugin enable %s`; if guests should pay at the door, remove the plugin"):format(provider.name))
+        end
     end
 end
 

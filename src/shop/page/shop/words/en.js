@@ -174,6 +174,7 @@ export default {
     "rule-guest_changes": "This order has been changed too often. Please ask the box office for further changes.",
     "rule-guest_clock": "{seat} was already reserved from your network for the longest time allowed. Please choose something else or try again later.",
     "rule-confirm-email/confirmed": "Please confirm your email address first, using the form on this page.",
+    "rule-online_payment": "Online payment is not available right now. Please try again later, or ask the box office.",
     "rule-window": "These tickets are not currently on sale.",
 
     "waiting-list": "Waiting list",

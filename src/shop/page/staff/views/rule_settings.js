@@ -4,7 +4,6 @@ import { can } from "../data/access.js";
 import { fetchAll, runCommand } from "../data/ask.js";
 import { venueCurrency } from "../data/venue.js";
 import { useStyles, useWords } from "../parts/assets.js";
-import { failureOf } from "../parts/deployment_check.js";
 import { staffUrl } from "../parts/go.js";
 import { runAction } from "../parts/problem.js";
 import { rehearsalReport } from "../parts/rehearsal.js";
@@ -50,7 +49,7 @@ export async function open() {
         fill(result, pending);
         const report = await runCommand("usher:rehearse-policy-settings", { assignments, unset, quick: true });
         if (!pending.isConnected) return undefined; // A field has changed since.
-        const failure = failureOf(report), errorSlot = h("div"), apply = h("button", { class: "primary" }, t("apply-change"));
+        const failure = report.refusal, errorSlot = h("div"), apply = h("button", { class: "primary" }, t("apply-change"));
         apply.onclick = () => runAction(apply, errorSlot, async () => {
             /** @type {{ version: number, warnings?: string[] }} */
             const saved = await fields.save(() => runCommand("usher:set-policy-settings",
