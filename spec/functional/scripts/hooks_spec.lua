@@ -134,7 +134,8 @@ describe("node scripts", function()
             cluster.write(c.extra, script(wrong))
             local reply, why = c:call(1, "scripts", "reload")
             assert.is_nil(reply)
-            assert.equal(("BADARG %s:6: %s; the scripts keep running unchanged"):format(c.extra, message), why)
+            assert.equal(("BADARG extra.lua:6: %s; the scripts keep running unchanged"):format(message),
+                (why:gsub("%S*/extra%.lua", "extra.lua"))) -- Lua shortens a long path.
         end
         own = cluster.new { n = 1, profile = ("scripts = { %q, %q }"):format(c.extra, hooks) }
         local row = find(own:must(1, "scripts"), function(s) return s.script == c.extra end)
