@@ -58,7 +58,7 @@ function M.install(c, source) return c:must(1, "install-plugin", json.encode { [
 --- Runs this version's `upgrade check`, and checks its exit status.
 ---@param ... string Its options.
 ---@return string[] findings Sorted, each such as "policy 3 policy.lua:12".
----@return table[] notices Their rows.
+---@return table[] notices The rows of those about stored code.
 function M.check(...)
     local status, out, err = process.run({ cluster.usher, "upgrade", "check", "-w", "json", ... }, { seconds = 120 })
     local is_json, rows = pcall(json.decode, out)
@@ -68,7 +68,7 @@ function M.check(...)
         if row.kind == "finding" then
             findings[#findings + 1] = ("%s %s:%s"):format(row.code, row.file, math.tointeger(row.line))
         else
-            notices[#notices + 1] = row
+            notices[#notices + 1] = row.code ~= "profile" and row or nil
         end
     end
     assert(status == (findings[1] and 1 or 0), out .. err)
