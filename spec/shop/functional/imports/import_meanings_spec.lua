@@ -20,7 +20,7 @@ describe("import", function()
     --- Imports as a program does, with these values set. Returns the exit status and the output.
     local function run(kind, file, ...)
         cluster.write(c.dir .. "/input", file)
-        local arguments = { "-w", "json", "import", kind, "@" .. c.dir .. "/input", "--write" }
+        local arguments = { "-w", "json", "import", kind, "@" .. c.dir .. "/input", "--write", "--yes" }
         for _, setting in ipairs { ... } do
             arguments[#arguments + 1] = setting:find "^%-%-" and setting or "--set=" .. setting
         end
