@@ -252,7 +252,7 @@ describe("a venue's policy", function()
             return h:grants { "deploy-policy", source, "--dry-run" }.warnings
         end
         assert.is_nil(warnings "stalls = 1, default = 2")
-        assert.matches(": stals %(they have circle, stalls%)", warnings "stals = 1, default = 2"[1])
+        assert.matches(": stals, .*default price: circle, stalls", warnings "stals = 1, default = 2"[1])
         assert.matches("cannot be sold: circle, stalls$", warnings "gold = 1"[2])
     end)
 end)
