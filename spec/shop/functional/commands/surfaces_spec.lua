@@ -144,9 +144,7 @@ describe("every interface", function()
     end)
     teardown(function() c:close() end)
 
-    local function usher(...)
-        return c:run(...)
-    end
+    local function usher(...) return c:run(...) end
 
     local function quoted(words)
         local out = {}
@@ -224,9 +222,9 @@ describe("every interface", function()
                 status ~= 0 and line or nil }
             assert.equal(resp ~= nil, status == 0, name .. ": " .. quoted(words) .. "\n" .. out .. err)
         end
-        program("one-shot", "-w", "json", table.unpack(own()))
-        program("console", "console", "-w", "json", "-c", quoted(own()))
-        program("usher run", "run", "-w", "json", c.dir .. "/call.lua", table.unpack(own()))
+        program("one-shot", "-w", "json", table.unpack(cluster.agreed(own())))
+        program("console", "console", "-w", "json", "-c", quoted(cluster.agreed(own())))
+        program("usher run", "run", "--yes", "-w", "json", c.dir .. "/call.lua", "--", table.unpack(own()))
         local body = named(own())
         if body then
             local status, answer = web:get(1, "/v1/" .. words[1], "--json", body)
@@ -323,7 +321,7 @@ describe("every interface", function()
                 "print(c .. ' ' .. m .. (h and '; ' .. h or '')) end"):format(definition.name)
         end
         cluster.write(c.dir .. "/all.lua", table.concat(lines, "\n"))
-        local status, out, err = usher("run", c.dir .. "/all.lua")
+        local status, out, err = usher("run", "--yes", c.dir .. "/all.lua")
         assert.equal(0, status, err)
         local n = 0
         for line in out:gmatch("[^\n]+") do

@@ -44,7 +44,7 @@ describe("a trial", function()
         step("add-code", { code = code_of(step("offer-code", { password = PASSWORD }).secret, 0) })
         assert.equal(400, accept(web, m:must("invite", "admin").link))
         local advice = files.read "docs/start/go-live.md":match "If you have lost that device, run `sudo usher (.-)`"
-        m:must(advice:match "^(%S+) (%S+) (%S+)$")
+        m:must(table.unpack(cluster.agreed { advice:match "^(%S+) (%S+) (%S+)$" }))
         assert.equal(200, accept(web, m:must("invite", "admin", "--access", "admin").link))
     end)
 
