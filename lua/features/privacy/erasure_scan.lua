@@ -117,9 +117,9 @@ end
 
 --- Returns whether every ticket of an order has had its code replaced.
 local function has_new_codes(tx, order)
-    local count = 0
-    for _, place in ipairs(order.seats) do count = count + place.count end
-    return ((tx:order_field(order, "ticket_state") or {}).serial or 0) >= 2 * count and count > 0
+    local tickets = 0
+    for _, place in ipairs(order.seats) do tickets = tickets + place.count end
+    return ((tx:order_field(order, "ticket_state") or {}).serial or 0) >= 2 * tickets and tickets > 0
 end
 
 --- Returns the address and the name that an order has for its present customer, in lower case.

@@ -414,7 +414,7 @@ describe("a purchase on account", function()
     it("is unpaid again when its payment is refunded, but not after goodwill", function()
         local order, other = on_account "A1", on_account "A2"
         for _, id in ipairs { order, other } do house:grants("pay " .. id .. " --method transfer") end
-        house:grants("refund " .. order .. " 10700")
+        house:grants("refund " .. order .. " 10700 --reference re_1")
         house:grants("goodwill " .. other .. " 700 --reason late")
         assert.same({ 1, order }, { #house:records("invoices", "debt"), house:records("invoices", "debt")[1].id })
         assert.same({ "Credit note INV-000003", "Payment reminder: INV-000001" }, subjects_after "40d")

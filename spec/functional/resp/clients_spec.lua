@@ -243,7 +243,7 @@ describe("clients that retry automatically", function()
         end
         local first, second = library(1), library(2)
         assert(first:json("BEST", "1", "twice", "2"))
-        assert.matches("^CONFLICT .*%-%-request", select(2, second:call("BEST", "1", "twice", "2")))
+        assert.matches("^CONFLICT .*%-%-request", (select(2, second:call("BEST", "1", "twice", "2"))))
         assert(first:json("RELEASE", assert(first:json("BEST", "1", "twice", "2")).order))
         assert(library(3):json("BEST", "1", "twice", "2"))
     end)

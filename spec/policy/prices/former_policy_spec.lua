@@ -65,7 +65,7 @@ describe("an order whose policy version no longer loads", function()
 
     it("allows the changes that do not need its prices", function()
         for _, line in ipairs { "cancel $ann", "cancel $ann A1 A2", "release $bob", "confirm $bob", "give $ann cy",
-            "split $ann A1", "move $ann A1 A5", "refund $ann 100 --reference re_68" } do
+            "split $ann A1", "move $ann A1 A5", "refund $ann 100 --method card --reference r1" } do
             deploy_today(sell(open_unloadable(GROUP))):grants(line)
         end
     end)

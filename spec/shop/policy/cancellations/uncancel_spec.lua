@@ -235,7 +235,7 @@ describe("what a booking has bought comes back as it was", function()
         ["a pass that was used before its payment was taken back"] = function()
             h:play "o = sell-subscription ten --method cash"
             spend(h:grants "codes"[1].code, "A1")
-            h:play "refund $o 9000 --reference re_238"
+            h:play "refund $o 9000 --method card --reference re_1"
         end,
     } do
         it(name .. ", also twice", function()

@@ -379,7 +379,10 @@ describe("change-hall", function()
         h:grants "change-hall film-1 two"
         h:advance "10m"
         assert.matches("stay the same.\n\nBefore the change: Screen 1\n", h:sent_mail()[2].text, 1, true)
-        local function scan(order) return h:grants("scan " .. h:grants("tickets " .. order).tickets[1].code).ticket end
+        local function scan(order)
+            local one = h:grants("tickets " .. order).tickets[1]
+            return h:grants { "scan", one.code, "--event", one.event }.ticket
+        end
         local function sync(step) return h:grants { "sync-door", "film-1", "north", ("s"):rep(16), step } end
         local listed = {}
         sync "join"

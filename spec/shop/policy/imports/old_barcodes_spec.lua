@@ -29,8 +29,8 @@ describe("an import gives an old barcode that", function()
         assert.equal("A1", house:as { staff_role = "door" }:grants "scan 41 --event 1".ticket.seat)
         house:refuses("scan 0041 --event 1", { code = "CONFLICT" })
         local own = house:grants("tickets " .. order_of "0041").tickets
-        house:refuses("scan " .. own[1].code, { code = "CONFLICT" })
-        house:grants("scan " .. own[2].code)
+        house:refuses("scan --event=1 " .. own[1].code, { code = "CONFLICT" })
+        house:grants("scan --event=1 " .. own[2].code)
         house:refuses("scan 0042 --event 1", { code = "CONFLICT" })
         house:grants "scan 0042 --event 1 --undo"
         house:grants "scan 0042 --event 1"

@@ -318,7 +318,7 @@ end)
 describe("a change", function()
     it("names the tickets that were used", function()
         h:play "o = sell show-1 ann A1 A2 --method cash"
-        h:grants { "scan", h:grants "tickets $o".tickets[1].code }
+        h:grants { "scan", "--event=show-1", h:grants "tickets $o".tickets[1].code }
         assert.equal("A1", h:grants("change-type $o A1=child A2=child --dry-run" .. WHY).used_tickets[1].seat)
         assert.is_nil(h:grants("change-type $o A2=child --dry-run" .. WHY).used_tickets)
     end)

@@ -54,7 +54,7 @@ describe("a ticket's code", function()
 
     it("is accepted as a person types it, also for a ticket that was scanned", function()
         sell "FLOOR*3"
-        h:grants(line "scan #3")
+        h:grants(line "scan --event=show-1 #3")
         h:grants("cancel $o " .. codes[3]:lower():gsub("-", ""))
         assert.equal("FLOOR FLOOR -", state())
     end)
@@ -62,7 +62,7 @@ describe("a ticket's code", function()
     it("lets a buyer cancel exactly that ticket, unless it was used", function()
         h:install("usher:self-service", { cancel = true })
         sell "FLOOR*3"
-        h:play(line "scan #1\ncancel-tickets $o #3")
+        h:play(line "scan --event=show-1 #1\ncancel-tickets $o #3")
         h:refuses(line "cancel-tickets $o #1", { code = "DENIED" })
         assert.equal("FLOOR! FLOOR -", state())
     end)
@@ -85,7 +85,7 @@ describe("a ticket's code", function()
             sell [[FLOOR*4 --answers '{"tickets":[{"who":"1"},{"who":"2"},{"who":"3"},{"who":"4"}]}']]
             local random, left, total = Random.new(seed), { 1, 2, 3, 4 }, 10000
             for i, code in ipairs(codes) do h:grants(("set-price $o %d %s%s"):format(i * 1000, code, WHY)) end
-            h:grants("scan " .. random:pick(codes))
+            h:grants("scan --event=show-1 " .. random:pick(codes))
             h:grants(("move-free $o %s show-2:FLOOR%s"):format(random:pick(codes), WHY))
             while left[2] do
                 local n = table.remove(left, random:int(1, #left))
@@ -113,7 +113,7 @@ end)
 describe("a count of standing tickets", function()
     it("takes the first unused one, refunds that one's price, and says which it was", function()
         sell "FLOOR*3"
-        h:play(line "scan #1\nset-price $o 1000 #2" .. WHY)
+        h:play(line "scan --event=show-1 #1\nset-price $o 1000 #2" .. WHY)
         assert.same({ { event = "show-1", seat = "FLOOR", position = 2, code = codes[2] } },
             h:grants("cancel $o FLOOR*1", { price = 9240 }).taken)
         assert.equal("FLOOR! - FLOOR", state())

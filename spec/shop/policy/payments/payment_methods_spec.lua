@@ -21,7 +21,8 @@ before_each(function()
 end)
 
 describe("a refund of real money", function()
-    for _, line in ipairs { "refund $o", "refund $o 100 --owed", "cancel-items $o wine", "move $o a:A1 cheap:A1",
+    for _, line in ipairs { "refund $o", "refund $o 100 --owed --reference 'c1 chargeback'",
+        "cancel-items $o wine", "move $o a:A1 cheap:A1",
         "goodwill $o 500 --reason draught", "set-price $o 900 --reason school" } do
         it("cannot have such a method in " .. line, function()
             h:play "cancel $o A2"
