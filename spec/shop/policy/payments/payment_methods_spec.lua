@@ -21,7 +21,7 @@ before_each(function()
 end)
 
 describe("a refund of real money", function()
-    for _, line in ipairs { "refund $o", "refund $o 100 --owed --reference 'c1 chargeback'",
+    for _, line in ipairs { "refund $o", "refund $o 100 --owed --reference re_1",
         "cancel-items $o wine", "move $o a:A1 cheap:A1",
         "goodwill $o 500 --reason draught", "set-price $o 900 --reason school" } do
         it("cannot have such a method in " .. line, function()
@@ -29,7 +29,7 @@ describe("a refund of real money", function()
             for _, method in ipairs { "gift-card", "Gift-Card", "comp" } do
                 h:refuses(line .. " --method " .. method, { code = "CONFLICT" })
             end
-            h:grants(line .. " --method cash")
+            h:grants(line .. " --method card")
         end)
     end
 end)

@@ -127,7 +127,7 @@ for name, sell in pairs { ["an invoice"] = on_account, ["a reference"] = by_tran
         end)
 
         it("is doubtful if the venue has refunded the same amount", function()
-            house:grants("refund " .. order .. " 7300")
+            house:grants("refund " .. order .. " 7300 --reference re_1")
             local statuses, lines = statement("28;;-73", "29;;-73")
             assert.same({ "outgoing taken_back", "2026-12-28/7300/1" }, { statuses, lines[1].id })
         end)
