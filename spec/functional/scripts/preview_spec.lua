@@ -187,7 +187,7 @@ describe("a client script", function()
         save [[local orders = usher.orders { event = arg[1] }
             assert(usher.move_free { orders[1].id, "A1", arg[1] .. "b:A1", reason = "pit" })
             assert(usher.refund { orders[2].id, 150, method = "card", reference = "r2" })
-            assert(#script.batch { { "refund", orders[3].id, 150, "--reference", "r3" } } == 0)]]
+            assert(#script.batch { { "refund", orders[3].id, 150, "--method=card", "--reference=r3" } } == 0)]]
         assert.matches(("event +%s +3 changes.*event +%sb +1 change.*to pay +3.00 EUR"):format(event, event),
             run(0, "--review", "--yes"):match "The preview gives.*")
     end)

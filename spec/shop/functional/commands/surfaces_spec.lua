@@ -48,7 +48,7 @@ local SUCCEEDING = {
     { "cancel", "{3}" }, { "release", "{4}" }, { "wait", "full", "tom", "2" },
     { "link-preview", "https://tickets.example", "/robots.txt" },
     { "questions", "1" }, { "guest-forms", "1" }, { "shop-features" }, { "tickets", "{5}" }, { "reissue", "{7}" },
-    { "pay", "{8}", "100", "--method", "cash" }, { "refund", "{8}", "40", "--reference", "r" },
+    { "pay", "{8}", "100", "--method", "cash" }, { "refund", "{8}", "40", "--reference", "r1 chargeback" },
     { "ledger", "{8}" },
     { "start-payment", "{8}", "--provider", "bank" }, { "set-payment", "{9}", "--reference", "r1" },
     { "payment", "{9}" }, { "payments", "{8}" }, { "expire-payment", "{9}" }, { "settle", "{9}", "5", "EUR" },
