@@ -128,6 +128,11 @@ end
 -- A rehearsal changes nothing, so another node can repeat it.
 local ATTEMPTS, NODE_LOST = 3, { UNKNOWN = true, IO = true, NOTREADY = true }
 
+--- Tells whether a deployment is rehearsed. Only --force passes an error, so --no-test alone does not skip that.
+---@param o Invocation
+---@return boolean
+function M.is_wanted(o) return not (o.no_test and o.force) end
+
 --- Rehearses a policy or a plugin and prints the summary. Fails if the rehearsal finds an error or breaks, unless
 --- `is_forced` is set.
 ---@param connection table

@@ -96,10 +96,14 @@ local function check(o, source, connection, plan, ran)
         end
     end
     if may_run_specs(o, source, connection) then run_specs(plan, ran) end
-    if not plan.transactions[1] then return end
+end
+
+---@param plan ApplyPlan
+---@param ran? table<string, true> As for `check`.
+local function rehearse(o, connection, plan, ran)
     local report = host.json.decode(program.amending(function(problem)
         problem.message = "nothing was applied, because the rehearsal failed: " .. problem.message
-        problem.hint = (problem.hint or "") ~= "" and problem.hint or "--no-test skips it"
+        problem.hint = (problem.hint or "") ~= "" and problem.hint or "--no-test with --force skips it"
     end, connection.stream, connection, program.join({ "usher:rehearse-together" }, plan.transactions), {}))
     if ran then compare.with_rehearsal(ran, report) end
     rehearsal_text.judge(report, "deployment", o.force)
@@ -172,6 +176,9 @@ function M.run(o, word)
     local is_compared = plan.transactions[1] and (o.compare or is_tested and compare.is_wanted(o))
     local ran = is_compared and {} or nil
     if is_tested then check(o, source, connection, plan, ran) end
+    if has_changes and not o.exit_code and plan.transactions[1] and rehearsal_text.is_wanted(o) then
+        rehearse(o, connection, plan, ran)
+    end
     if is_compared then compare.inform(o, function() return comparison_of(plan, ran) end) end
     local are_bookings_checked = is_tested and booking_check.before(o, plan)
     local is_unrecorded = is_new_commit or applied.changed_since or not plan.same(plan.managed, plan.was_managed)

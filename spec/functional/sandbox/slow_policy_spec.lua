@@ -69,7 +69,7 @@ describe("slow Lua code", function()
         for node = 1, 3 do c:faults(node, node ~= leader and "clock 25 cpu" or nil) end
         local began = process.now()
         local status, out, err = process.run({ cluster.usher, "plugin", "install", c.dir .. "/slow", "--yes",
-            "--no-test", "--at", c.nodes[leader].address }, { seconds = 120 })
+            "--no-test", "--force", "--at", c.nodes[leader].address }, { seconds = 120 })
         for node = 1, 3 do
             process.wait_for("the plugin runs", 120, function()
                 return c.nodes[node].process:output():find "slow is running", out .. err .. c:logs()

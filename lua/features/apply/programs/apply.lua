@@ -24,7 +24,7 @@ return {
         { "dry-run", "bool", help = "run all checks, and change nothing" },
         { "exit-code", "bool", help = "with `--dry-run`, only compare, and exit with status 3 if anything differs" },
         { "yes", "bool", help = "do not ask, which is required without a terminal" },
-        { "no-test", "bool", help = "skip the specs, the rehearsal and the comparison" },
+        { "no-test", "bool", help = "skip the specs and the comparison, and with `--force` also the rehearsal" },
         compare.OPTION,
         { "replace", "bool", help = "apply even if the checkout lacks the commit that was applied last" },
         { "force", "bool",

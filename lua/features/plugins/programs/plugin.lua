@@ -157,7 +157,7 @@ local function send_installation(connection, source, bundle, o)
         source:describe(installed > 0 and host.json.decode(connection:call { "usher:plugins", response.name }) or {},
             response.changes)
         migration_text.print(response.migration)
-        if not o.no_test then
+        if rehearsal_text.is_wanted(o) then
             local candidate = { bundle }
             for i, setting in ipairs(o.set or {}) do candidate[i + 1] = "--set=" .. setting end
             rehearsal_text.run(connection, "plugin", candidate, o.force)
@@ -329,7 +329,8 @@ return {
             args = { PLUGIN }, has_lax_flags = true,
             options = {
                 SET, YES, DRY_RUN, FORCE, EXPECT, AUTHOR,
-                { "no-test", "bool", for_client = true, help = "skip the specs and the rehearsal" },
+                { "no-test", "bool", for_client = true,
+                    help = "skip the specs, and with `--force` also the rehearsal" },
                 REQUEST, { "check", "bool" }, { "origin", "string" }, { "commit", "string" },
             } },
         { name = "list", summary = "List the installed plugins" },

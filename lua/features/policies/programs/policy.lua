@@ -146,19 +146,18 @@ local function deploy(o)
     local source <close> = sources.open(path, "policy")
     local files, texts = compiled_json(source)
     for _, warning in ipairs(mistakes("policy", texts)) do program.note("warning: " .. warning:gsub("%c", "?")) end
-    local is_tested = not o.no_test
     local ran = compare.is_wanted(o) and {} or nil
-    if is_tested and source:may_run_specs() then require_passing_specs(path, ran) end
+    if not o.no_test and source:may_run_specs() then require_passing_specs(path, ran) end
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    local rehearsal = is_tested and rehearsal_text.run(connection, "policy", { files }, o.force) or nil
+    local rehearsal = rehearsal_text.is_wanted(o) and rehearsal_text.run(connection, "policy", { files }, o.force)
     if rehearsal and rehearsal.refused_now.count > 0 and gate.has_person() then
         program.note "The policy decides only new requests. Existing orders do not change."
     end
     if ran then
         compare.inform(o, function()
             local request = comparison.in_cluster(connection, nil, texts)
-            request.specs, request.ran = compare.read_specs(source.path), compare.with_rehearsal(ran, rehearsal)
+            request.specs, request.ran = compare.read_specs(source.path), compare.with_rehearsal(ran, rehearsal or nil)
             return request
         end)
     end
@@ -301,7 +300,8 @@ local CHANGE = {
     { "expect", "int", min = 0, max = VERSION_MAX, expects = "a version number",
         help = "fail unless version N is the newest" },
     { "author", "string", min = 1, meta = "WHO", help = "the name to record if the profile has no users" },
-    { "no-test", "bool", for_client = true, help = "skip the specs, the rehearsal and the comparison" },
+    { "no-test", "bool", for_client = true,
+        help = "skip the specs and the comparison, and with `--force` also the rehearsal" },
     { "yes", "bool", for_client = true, help = "do not ask" },
     { "force", "bool", for_client = true, help = "go on even if the rehearsal finds an error" },
     { "dry-run", "bool", help = "change nothing" },

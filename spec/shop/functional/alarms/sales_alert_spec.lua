@@ -74,7 +74,7 @@ describe("the check that tickets can be sold", function()
         local path = ("%s/%s"):format(c.dir, name)
         assert(os.execute(("mkdir '%s'"):format(path)))
         cluster.write(path .. "/plugin.lua", source)
-        local status, out, err = c:run("plugin", "install", path, "--yes", "--no-test")
+        local status, out, err = c:run("plugin", "install", path, "--yes", "--no-test", "--force")
         assert.equal(0, status, out .. err)
     end
 

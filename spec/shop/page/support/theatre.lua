@@ -88,7 +88,7 @@ end
 
 --- Installs a shipped plugin without a rehearsal. The other arguments are for `usher plugin install`.
 function M.install(c, name, ...)
-    local arguments = { "plugin", "install", "usher:" .. name, "--yes", "--no-test", ... }
+    local arguments = { "plugin", "install", "usher:" .. name, "--yes", "--no-test", "--force", ... }
     process.wait_for(name .. " is installed", 20, function() -- A new cluster takes a moment to accept plugins.
         local status, out, err = c:run(table.unpack(arguments))
         return status == 0, out .. err

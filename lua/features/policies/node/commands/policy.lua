@@ -219,7 +219,7 @@ function verbs.deploy(req, ctx)
         return deploy_response(
             usher.deploy_policy { req.words[1], expect = expect, author = req.author, request = req.request })
     end
-    if req.force or req.no_test then return deploy() end
+    if req.force then return deploy() end
     return rehearsal.guarding("policy", function(options)
         options.words = req.words
         return replay(options, ctx)
@@ -354,7 +354,7 @@ return command {
         { "expect", "int", meta = "N", help = "for deploy and rollback: fail unless version N is the newest" },
         { "author", "string", means = "text", meta = "WHO",
             help = "the name to record as the author if the profile has no users" },
-        { "no-test", "bool", help = "for deploy and rollback: skip the specs and the rehearsal" },
+        { "no-test", "bool", help = "for deploy: skip the specs; for rollback: skip the rehearsal" },
         { "check", "bool", help = "for rollback: change nothing, and return the warnings of its rehearsal" },
         { "force", "bool", help = "for deploy: deploy even if the rehearsal finds an error" },
         { "quick", "bool", help = "for rehearse: measure no latency first, and try sample purchases" },
