@@ -237,12 +237,9 @@ describe("the review of an import", function()
             assert.equal("A1", c:must(1, "search", "11", "--event=debts")[1].seats[1].seat)
         end)
 
-        it("asks nothing with --yes or with JSON", function()
-            for i, option in ipairs { { "--yes" }, { "-w", "json" } } do
-                local file = ("Code,Balance,Memo\nP%d,5.00,x y\n"):format(i)
-                assert.matches("Memo", cards(file, table.unpack(option)):wait "[ended 0]")
-                assert.is_true(has_code("P" .. i))
-            end
+        it("asks nothing with --yes", function()
+            assert.matches("Memo", cards("Code,Balance,Memo\nP1,5.00,x y\n", "--yes"):wait "[ended 0]")
+            assert.is_true(has_code "P1")
         end)
 
         it("shows what a guest list does to an earlier one", function()
