@@ -12,7 +12,6 @@ return {
     options = {
         { "c", "string", many = true, key = "commands", meta = "COMMAND",
             help = "run this line and exit instead of prompting. May be repeated" },
-        { "stop-on-error", "bool", help = "stop at the first piped line that fails, which is the default" },
         { "read-only", "bool", help = "refuse every write, also from Lua" },
     },
     run = function(o)

@@ -163,7 +163,6 @@ describe("after a mistake, the console", function()
             assert.same({ 1, "ann" }, { status, booked() }, line)
             assert.matches("stopped at line 1", err)
         end
-        assert.equal(0, (pipe("events\n", "--stop-on-error")))
     end)
 
     it("stops a line whose work cannot pause", function()
