@@ -1,13 +1,17 @@
---- Finds the mistakes in a configuration file that leave it valid, because they only drop a key.
+--- Finds the mistakes in a configuration file that Lua accepts, and that silently drop a key.
 local expressions = require "checker.expressions"
-local globals = require "node.scripts.globals"
-local set_of = require("base.collections").set_of
+
+--- A larger file is not written by hand, and its analysis could exceed the memory limit for loading a profile.
+local SOURCE_BYTES_MAX = 128 << 10
 
 ---@param source string
----@return { line: integer, text: string }[] warnings
-return function(source)
-    local found, defined = expressions.of(source), set_of("env file " .. globals.STANDARD)
-    local warnings = expressions.repeated_keys(found)
+---@param globals string[] The names that the file can use without defining them.
+---@return { line: integer, text: string }[]
+return function(source, globals)
+    if #source > SOURCE_BYTES_MAX then return {} end
+    local found, defined = expressions.of(source), {}
+    local mistakes = expressions.repeated_keys(found)
+    for _, name in ipairs(globals) do defined[name] = true end
     for _, e in ipairs(found) do
         if e.kind == "assign" and e.of.kind == "global" then defined[e.of.name] = true end
     end
@@ -16,9 +20,9 @@ return function(source)
             local near = require("base.did_you_mean").nearest(e.name, found.names)
             local advice = near and near ~= e.name and ("did you mean '%s'?"):format(near)
                 or "put text in quotes, or declare the variable further up"
-            table.insert(warnings, { line = e.line,
+            table.insert(mistakes, { line = e.line,
                 text = ("'%s' is undefined, and so nil; %s"):format(e.name, advice) })
         end
     end
-    return warnings
+    return mistakes
 end

@@ -137,9 +137,11 @@ local function await_first_entries(c)
 end
 
 --- Returns the profile with the highest limit for the event loop's lag. At the default, a node on a slow machine is
---- full, and rejects guests. A later `capacity` in the table constructor replaces the first, so both get the limit.
+--- full, and rejects guests.
 local function tolerating_lag(profile)
-    return (profile:gsub("%f[%w_]web = {", "%0 capacity = {},"):gsub("%f[%w_]capacity = {", "%0 lag_ms = 60000,"))
+    if profile:find "%f[%w_]lag_ms = " then return profile end
+    if not profile:find "%f[%w_]capacity = {" then profile = profile:gsub("%f[%w_]web = {", "%0 capacity = {},") end
+    return (profile:gsub("%f[%w_]capacity = {", "%0 lag_ms = 60000,"))
 end
 
 --- Lets the guests have all seats, unless the profile limits them, because all of a spec's guests share one address.

@@ -53,10 +53,6 @@ end
 local function load_profile(o)
     local profile = program.amending(program.as_failure, native.load_profile, o.file, o.args[1] or o.profile)
     for _, warning in ipairs(profile.warnings) do program.note("warning: " .. warning) end
-    local source = native.file_kind(profile.file) == "file" and program.try(native.read_text, profile.file) or ""
-    for _, mistake in ipairs(require "checker.profile"(source)) do
-        program.note(("warning: %s:%d: %s"):format(profile.file, mistake.line, mistake.text))
-    end
     return profile
 end
 

@@ -78,6 +78,8 @@ local M = {}
 
 local GLOBALS = { "assert", "error", "ipairs", "next", "pairs", "select", "tonumber", "tostring", "type", "string",
     "table", "math" }
+--- All names that a configuration file can use without defining them.
+M.GLOBALS = { "env", "file", table.unpack(GLOBALS) }
 --- Ends the search in a file that asks for ever new names.
 local PROBLEMS_MAX = 200
 local IN_CONDITION = ", and a condition depends on it; for a condition, write %s(%q, false)"

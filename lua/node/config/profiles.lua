@@ -4,6 +4,7 @@ local contains = require("base.collections").contains
 local exposure = require "node.config.exposure"
 local feature_files = require "base.feature_files"
 local missing_values = require "node.config.missing_values"
+local mistakes_in = require "checker.profile"
 local paths = require "node.config.paths"
 local profile_keys = require "node.config.keys"
 local shared_settings = require "node.config.shared_settings"
@@ -17,6 +18,7 @@ local path_of = missing_values.path_of
 
 ---@type ConfigVariant[]
 local variants = {} -- Those of the file that has run.
+local mistakes = {} -- The same.
 
 --- Runs the configuration file, and returns its profiles.
 ---@param host ConfigHost
@@ -24,6 +26,7 @@ local variants = {} -- Those of the file that has run.
 function M.run(host)
     local profiles
     profiles, variants = missing_values.run(host)
+    mistakes = mistakes_in(host.text, missing_values.GLOBALS)
     return profiles
 end
 
@@ -419,6 +422,9 @@ function M.resolve(profiles, options)
     if not profile then
         profile, missing_inputs = select_profile(profiles, options.profile)
         problems = inheritance_problems(profiles, options.profile)
+        for _, mistake in ipairs(mistakes) do
+            problems[#problems + 1] = ("line %d: %s"):format(mistake.line, mistake.text)
+        end
         table.move(missing_values.misplaced, 1, #missing_values.misplaced, #problems + 1, problems)
         add_former_keys(profile, options.read)
         if options.port_shift ~= 0 then shift_ports(options.profile, profile, options.port_shift) end

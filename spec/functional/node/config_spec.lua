@@ -17,10 +17,15 @@ describe("the profile", function()
         return status == 0 and json.decode(out).web, err
     end
 
-    it("gets a warning for a key that it has twice", function()
-        local web, err = show_web 'shop = { name = "Globe" },\nshop = {}'
-        assert.truthy(web)
-        assert.matches("config.lua:2: the key 'shop' replaces the one in line 1", err, 1, true)
+    it("is refused for a key that it has twice, and for an undefined global", function()
+        assert.truthy(show_web 'shop = { name = "Globe" },\nshop = { name = Globe }') -- Clients can still use it.
+        for _, words in ipairs { { "config", "check" }, { "node", "--id", "0", "--no-console" },
+            { "upgrade", "check", "--from", dir .. "/none" } } do
+            local status, out, err = process.run { cluster.usher, "--file", dir .. "/config.lua", table.unpack(words) }
+            assert.are_not.equal(0, status)
+            assert.matches("line 2: the key 'shop' replaces the one in line 1", out .. err, 1, true)
+            assert.matches("line 2: 'Globe' is undefined", out .. err, 1, true)
+        end
     end)
 
     it("gets advice for a no-break space", function()

@@ -347,12 +347,11 @@ describe("the check of scripts", function()
     it("checks node scripts in config check and scripts reload", function()
         local path, text = require("pl.path").abspath(c.dir .. "/night.lua"),
             'every("1h", function() print(os.date()) end)'
-        files.write(c.config, (files.read(c.config):gsub("scripts = {}", ("scripts = { %q, extra }"):format(path))))
+        files.write(c.config, (files.read(c.config):gsub("scripts = {}", ("scripts = { %q }"):format(path))))
         files.write(c.dir .. "/timers.lua", text)
         files.write(path, 'require "timers"')
         local output = usher(1, "config", "check", "--file", "config.lua")
         has(output, "timers.lua:1: there is no global 'os'")
-        has(output, "'extra' is undefined")
         has(select(2, c:call(1, "scripts", "reload")), "timers.lua:1: there is no global 'os'")
         assert.same({}, c:must(1, "scripts", "hooks"))
         files.write(path, text)

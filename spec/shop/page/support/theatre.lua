@@ -58,8 +58,20 @@ local function start_relay(c, port)
     relay:await_ready()
 end
 
-local WITH_MAIL = [[plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } },
-    mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" },]]
+local SHOP = { 'name = "The Playhouse"', 'imprint = "The Playhouse, 12 Harbour Street"', 'time_zone = "Europe/London"',
+    'languages = { "en", "de", "fr", "es" }' }
+local TEST_PAY = 'plugins = { ["test-pay"] = { secrets = { allow = "free tickets" } } }'
+local MAIL = 'mail = { from = "tickets@venue.example", relay = "smtp://127.0.0.1:%d", tls = "none" }'
+
+--- Returns the source of a table's keys, with each of the `defaults` that it lacks. A profile cannot repeat a key.
+local function with_defaults(source, defaults)
+    source = source or ""
+    local own_keys = source:gsub("%b{}", "")
+    for _, default in ipairs(defaults) do
+        if not own_keys:find("%f[%w_]" .. default:match "^%S+ =") then source = default .. ", " .. source end
+    end
+    return source
+end
 
 local function open(options)
     local n, relay_port = options.n or 3, options.mail and cluster.free_port()
@@ -67,11 +79,10 @@ local function open(options)
     cluster.write(dir .. "/policy.lua", options.policy or POLICY)
     local new = options.new or cluster.new
     local url = options.own_url and ("http://%s:%d"):format(realistic.host("shop", "localhost"), port) or nil
-    local web = (url and ("url = %q, "):format(url) or "") .. (options.web or "")
-    local c = new { n = n, profile = ([[web = { listen = "localhost:%d",
-        shop = { name = "The Playhouse", imprint = "The Playhouse, 12 Harbour Street", time_zone = "Europe/London",
-            languages = { "en", "de", "fr", "es" }, %s }, %s }, policy = %q, %s]]):format(port, options.shop or "",
-        web, dir .. "/policy.lua", (relay_port and WITH_MAIL:format(relay_port) or "") .. (options.profile or "")) }
+    local web = with_defaults(options.web, { url and ("url = %q"):format(url) })
+    local rest = with_defaults(options.profile, relay_port and { TEST_PAY, MAIL:format(relay_port) } or {})
+    local c = new { n = n, profile = ('web = { listen = "localhost:%d", shop = { %s }, %s }, policy = %q, %s')
+        :format(port, with_defaults(options.shop, SHOP), web, dir .. "/policy.lua", rest) }
     c.web, c.shop_url = port, url
     if relay_port then start_relay(c, relay_port) end
     return c
