@@ -1,6 +1,7 @@
 --- A policy whose command `probe` tries names in the real sandbox and on the real `tx` of a policy or a plugin, and
 --- returns the errors that a request would get. It runs in a policy VM of its own, for checker/mistakes.lua.
 local bundle = require "engine.bundle"
+local guest_bounds = require "engine.guest_bounds"
 local plugin_mistakes = require "features.plugins.mistakes"
 local plugin_tx = require "features.plugins.tx"
 local price_warnings = require "features.prices.price_warnings"
@@ -45,24 +46,13 @@ local function shell_clash(command)
     end
 end
 
---- Adds a warning for each command that takes a customer from a guest without knowing who that guest is, or that has
---- an option which the shell cannot pass.
-local function add_open_commands(warnings, commands)
+--- Adds a warning for each command that has an option which the shell cannot pass.
+local function add_shell_clashes(warnings, commands)
     for _, command in ipairs(commands or {}) do
-        local guest, is_listed = command.guest, {}
-        if command.name then warnings[command.name] = warnings[command.name] or shell_clash(command) end
-        if not command.name then
-            add_open_commands(warnings, command)
-        elseif type(guest) == "table" and not guest.customer and not guest.order and guest.route ~= false then
-            for _, name in ipairs(guest.args or {}) do is_listed[name] = true end
-            for _, list in ipairs { command.args or {}, command.options or {} } do
-                for _, arg in ipairs(list) do
-                    if arg[2] == "customer" and is_listed[arg[1]] then
-                        warnings[command.name] = ("this command lets a guest name any customer: remove '%s' from "
-                            .. 'guest.args, and add customer = "%s"'):format(arg[1], arg[1])
-                    end
-                end
-            end
+        if command.name then
+            warnings[command.name] = warnings[command.name] or shell_clash(command)
+        else
+            add_shell_clashes(warnings, command)
         end
     end
 end
@@ -81,7 +71,7 @@ local function probe(tx, question)
     roots.main, roots.module = environments(tx, question.kind)
     if question.kind == "plugin" then
         local manifest, definition = runner.inspect(files)
-        add_open_commands(out.commands, definition.commands)
+        add_shell_clashes(out.commands, definition.commands)
         out.wrappers = wrapper_warnings(definition.wrappers, tx:settings(), definition.commands)
         out.request_fields = wrappers.request_fields(definition.wrappers, tx:settings(), definition.commands)
         out.needs = { http = manifest.needs.http, mail = manifest.needs.mail,
@@ -94,7 +84,8 @@ local function probe(tx, question)
         out.wrappers, out.commands = wrapper_warnings(candidate.wrappers, candidate, nil, candidate.commands)
         require("features.return_fees.wrapper_advice").add(out.wrappers, candidate, files)
         out.has_terms = candidate.return_fees ~= nil
-        add_open_commands(out.commands, candidate.commands)
+        add_shell_clashes(out.commands, candidate.commands)
+        for _, open in ipairs(guest_bounds.open_commands(candidate.commands)) do out.commands[open.name] = open.text end
         out.request_fields = wrappers.request_fields(candidate.wrappers, candidate)
         for _, set in ipairs(price_warnings.rulesets_of(candidate)) do
             for _, name in ipairs(set.types or {}) do out.types[tostring(name)] = true end

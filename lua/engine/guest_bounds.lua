@@ -1,30 +1,35 @@
 --- Limits the numbers that a guest passes to a command. An author rarely expects a negative amount or count, which
---- could make an order free, so the command must allow one in `guest.bounds`.
+--- could make an order free, so the command must allow one in `guest.bounds`. Also finds the commands in which a guest
+--- could act as any customer.
 local M = {}
 
 local NUMBERS, NONE = { int = true, money = true }, {}
 
 local numbers_by_command = setmetatable({}, { __mode = "k" })
 
+--- Calls `visit` with the name, type and default of each argument and option of a command.
+local function each_parameter(command, visit)
+    for _, list in ipairs { command.args or NONE, command.options or NONE } do
+        for key, spec in pairs(list) do
+            if type(key) ~= "string" then
+                visit(spec[1], spec[2], spec.default)
+            elseif type(spec) == "table" then
+                visit(key, spec[1], spec.default)
+            else
+                visit(key, spec)
+            end
+        end
+    end
+end
+
 --- Lists a command's numeric arguments and options. `field` is their name in `req`.
 ---@return { name: string, field: string, default?: number }[]
 local function find_numbers(command)
     local numbers = {}
-    local function add(name, kind, default)
+    each_parameter(command, function(name, kind, default)
         if not NUMBERS[kind] then return end
         numbers[#numbers + 1] = { name = name, field = name:gsub("%-", "_"), default = default and tonumber(default) }
-    end
-    for _, list in ipairs { command.args or NONE, command.options or NONE } do
-        for key, spec in pairs(list) do
-            if type(key) ~= "string" then
-                add(spec[1], spec[2], spec.default)
-            elseif type(spec) == "table" then
-                add(key, spec[1], spec.default)
-            else
-                add(key, spec)
-            end
-        end
-    end
+    end)
     numbers_by_command[command] = numbers
     return numbers
 end
@@ -50,6 +55,29 @@ function M.check(req, command)
         local given = req[numbers[i].field]
         if given then check_number(command.guest, numbers[i], given) end
     end
+end
+
+--- Lists the commands that take a customer from a guest without knowing who that guest is.
+---@param commands? table[] Definitions, or lists of them.
+---@param found? table[] The list to add to.
+---@return { name: string, text: string }[]
+function M.open_commands(commands, found)
+    found = found or {}
+    for _, command in ipairs(commands or NONE) do
+        local guest = command.guest
+        if not command.name then
+            M.open_commands(command, found)
+        elseif type(guest) == "table" and not guest.customer and not guest.order and guest.route ~= false then
+            each_parameter(command, function(name, kind)
+                if kind ~= "customer" or not require("base.collections").contains(guest.args or NONE, name) then
+                    return
+                end
+                found[#found + 1] = { name = command.name, text = ("the command '%s' lets a guest name any customer: "
+                    .. "remove '%s' from guest.args, and add customer = \"%s\""):format(command.name, name, name) }
+            end)
+        end
+    end
+    return found
 end
 
 return M

@@ -84,40 +84,35 @@ end
 --- Returns a warning for each added percentage that is marked neither as a tax nor as a fee, and for each discount
 --- after an included tax, by its text. Charges that a function returns are not known yet.
 ---@param rulesets table[]
----@return table<string, string>
+---@return table<string, string> warnings
+---@return table<string, true> wrong_taxes Those of the warnings that mean a wrong tax.
 function M.unmarked_charges(rulesets)
-    local texts = {}
+    local texts, wrong_taxes = {}, {}
     for _, set in ipairs(rulesets) do
-        local included -- The text of an earlier percentage that is included in the price.
+        local included, tax -- The texts of earlier percentages that are included in the price.
         for _, charge in ipairs(type(set.declared_charges) == "table" and set.declared_charges or {}) do
             if included and (charge.price < 0 or charge.rate < 0) then
                 texts[charge.text] = ("the discount '%s' does not lower '%s', which comes before it: list it first")
-                    :format(charge.text, included)
+                    :format(charge.text, tax or included)
+                wrong_taxes[texts[charge.text]] = tax and true
             end
-            included = charge.included and charge.rate > 0 and charge.text or included
+            if charge.included and charge.rate > 0 then
+                included, tax = charge.text, charge.tax ~= false and charge.text or tax
+            end
             if charge.rate > 0 and not charge.included and charge.tax == nil then
                 texts[charge.text] = ("the charge '%s' does not say whether it is a tax, so reports count it as a fee: "
                     .. "add tax = true or tax = false to it"):format(charge.text)
             end
         end
     end
-    return texts
-end
-
---- Returns the warnings of M.unmarked_charges as one text, or nil.
----@param rulesets table[]
----@return string?
-function M.of_charges(rulesets)
-    local warnings = {}
-    for _, warning in pairs(M.unmarked_charges(rulesets)) do warnings[#warnings + 1] = warning end
-    return warnings[1] and table.concat(warnings, "; ")
+    return texts, wrong_taxes
 end
 
 --- Returns warnings about prices that match no category, categories that have no price, and unmarked percentages.
 ---@param tx Tx
 ---@param candidate table The policy, as engine/policy.lua has normalized it.
 ---@return string[] warnings
----@return string[] errors Those of the warnings that mean a wrong price.
+---@return string[] errors Those of the warnings that mean a wrong price or tax.
 function M.of_policy(tx, candidate)
     local warnings, errors = json.list {}, json.list {}
     local groups, complete = group_events(tx, candidate)
@@ -145,7 +140,11 @@ function M.of_policy(tx, candidate)
             warnings[#warnings + 1] = "these categories have no price and cannot be sold: " .. names_text(unpriced)
         end
     end
-    warnings[#warnings + 1] = M.of_charges(M.rulesets_of(candidate))
+    local of_charges, texts, wrong_taxes = {}, M.unmarked_charges(M.rulesets_of(candidate))
+    for _, text in pairs(texts) do
+        of_charges[#of_charges + 1], errors[#errors + 1] = text, wrong_taxes[text] and text
+    end
+    warnings[#warnings + 1] = of_charges[1] and table.concat(of_charges, "; ")
     return warnings, errors
 end
 

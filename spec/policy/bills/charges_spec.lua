@@ -112,10 +112,14 @@ describe("charges", function()
         end
     end)
 
-    it("get a warning for a discount after an included tax", function()
-        assert.matches("the discount 'Member' does not lower 'VAT'", house(CHARGES):grants { "deploy-policy",
-            [[return policy { charges = { { text = "VAT", percent = 20, included = true },
-                { text = "Member", percent = -50 } } }]] }.warnings[1])
+    it("are an error of a deployment if a discount follows an included tax", function()
+        local function errors(is_tax)
+            return house(CHARGES):grants { "deploy-policy", ([[return policy { charges = {
+                { text = "VAT", percent = 20, included = true, tax = %s },
+                { text = "Member", percent = -50 } } }]]):format(is_tax), "--dry-run" }.errors
+        end
+        assert.matches("the discount 'Member' does not lower 'VAT'", errors(nil)[1])
+        assert.is_nil(errors(false))
     end)
 
     it("see only the tickets of their event in an order with several rulesets", function()

@@ -50,6 +50,13 @@ local function first_error(case)
     return done and result or tostring(type(result) == "table" and result.message or result)
 end
 
+it("a command in which a guest can name any customer is an error", function()
+    local open = MINE:format 'args = { "who" }'
+    assert.matches("'mine' lets a guest name any customer", first_error(plugin(open)))
+    local house = test.house { policy = "return policy {}", rows = { "A: ." } }
+    assert.matches('add customer = "who"', house:grants { "deploy-policy", policy(open).source, "--dry-run" }.errors[1])
+end)
+
 describe("check warns about", function()
     for name, case in pairs {
         ["a rule that is not listed"] = { policy("", "\nlocal cap = rule { check = function() return true end }"),
@@ -78,7 +85,6 @@ describe("check warns about", function()
         ["a field of a text"] = { check "if ask.metadata.vip then end", "ask.metadata.vip is always nil" },
         ["a ticket type that is not declared"] = { policy('types = { "child" }, '
             .. 'price = function(_, _, place) return place.type == "Child" and 1 or 2 end'), "did you mean 'child'?" },
-        ["a guest who names a customer"] = { plugin(MINE:format 'args = { "who" }'), "lets a guest name any customer" },
         ["a guest who names a customer of a policy"] = { policy(MINE:format 'args = { "who" }'), 'customer = "who"' },
         ["a window that never opens"] = { policy 'rules = { rules.window { from = "-30m", to = "-60d" } }',
             "the window ends before it begins" },

@@ -154,6 +154,15 @@ local function check_command_names(tx, manifest)
     end
 end
 
+--- Rejects a plugin in which a guest could act as any customer.
+local function check_guest_commands(manifest, files)
+    local has_any = false
+    for _, command in ipairs(manifest.commands) do has_any = has_any or command.access == "guest" end
+    if manifest.shipped or not has_any then return end
+    local open = require("engine.guest_bounds").open_commands(select(2, runner.inspect(files)).commands)[1]
+    if open then reject("BADARG", open.text, 'if guests may name anybody, give it the type "string"') end
+end
+
 --- Returns warnings about the likely mistakes in a plugin, or nil. Rejects the request for a certain one.
 local function warnings_about(tx, req, manifest, files, old)
     local others, policy = {}, req.joint and req.joint.policy or tx:settings()
@@ -340,6 +349,7 @@ local function install(tx, req)
     manifest.shipped = sha256 == shipped.hash(tx, manifest.name) or nil
     local adds = added_permissions(manifest, old)
     local is_installed = old and old.sha256 == sha256 and not manifests.difference(old.manifest, manifest)
+    if req.check or not is_installed then check_guest_commands(manifest, files) end
     local warnings, left
     when_complete(req, function()
         if not is_installed then check_command_names(tx, manifest) end

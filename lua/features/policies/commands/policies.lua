@@ -95,6 +95,9 @@ local function deploy_files(tx, req, files, extra, changed_version)
             local text = feature.deployment_error and feature.deployment_error(tx, candidate)
             if text then warnings[#warnings + 1], errors[#errors + 1] = text, text end
         end
+        for _, open in ipairs(require("engine.guest_bounds").open_commands(candidate.commands)) do
+            warnings[#warnings + 1], errors[#errors + 1] = open.text, open.text
+        end
         extra.errors = tx.dry_run and errors[1] and errors or nil
         require("engine.named_places").add_warnings(warnings, tx, candidate)
         warnings[#warnings + 1] = setting_values.unused(candidate.declared_settings)
