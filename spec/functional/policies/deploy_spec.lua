@@ -194,7 +194,7 @@ describe("policy deploy", function()
         cluster.write(c.dir .. "/brief.lua",
             "return policy { hooks = { booked = function(tx) tx:enqueue('x', nil, { delay = 15 }) end } }")
         has(select(2, c:run("policy", "check", c.dir .. "/brief.lua")), "bytes, 1 warning\npolicy.lua:1: ")
-        local status, _, err = c:run("policy", "deploy", c.dir .. "/brief.lua", "--no-test", "--dry-run")
+        local status, _, err = c:run("policy", "deploy", c.dir .. "/brief.lua", "--no-test", "--force", "--dry-run")
         assert.equal(0, status, err)
         has(err, "warning: policy.lua:1: delay = 15 needs a unit")
     end)

@@ -17,7 +17,7 @@ local POLICY = [[return policy { codes = {}, price = function() return 2500 end,
     commands = { command { name = "split-off", summary = "Split off a ticket", access = "client",
         args = { { "order", "order" } }, guest = { args = { "order" }, order = "order" },
         run = function(tx, req) return { price = tx:split(req.order, { req.order.seats[1] }).price } end } },
-    rulesets = { dinner = { questions = { { "meal", "text", label = "Meal", per = "ticket" } } },
+    rulesets = { dinner = { questions = { { "meal", "string", label = "Meal", per = "ticket" } } },
         hasty = { hold_ttl = "10s" },
         saver = { return_fee = require("usher.rules").fee_schedule { cancel = { { to = "-4h", price = 600 } } } },
         single = { rules = { require("usher.rules").max_per_customer(1, { observe = true }) } } } }]]

@@ -20,7 +20,7 @@ describe("a plugin that declares something else once it is installed", function(
         ["a rule"] = { "rules = { next }" },
         ["a rule's requests"] = { "rules = { { on = 'give', check = next } }", "rules = { next }" },
         ["a missing rule"] = { "", "rules = { next }" },
-        ["a question"] = { "questions = { { 'meal', 'text' } }" },
+        ["a question"] = { "questions = { { 'meal', 'string' } }" },
         ["a timer"] = { "timers = { t = { every = '1m', run = next } }" },
         ["a route"] = { route "" },
         ["a route's access"] = { route "access = 'public'", route "" },
@@ -144,9 +144,10 @@ describe("an installed copy of a shipped plugin", function()
     end)
 
     it("is not replaced by files that an older node may be unable to load", function()
-        local house = new_house(5)
+        local house = new_house()
         house:install "return plugin { name = 'mail' }"
         rewrite(house, "mail", { sha256 = MAIL_OF_0_3_0 })
+        house.store:raise_level(9)
         assert.same({}, outdated(house))
         local _, rejection = house:run "install-plugin mail --yes"
         assert.equal("CONFLICT", rejection.code)

@@ -11,11 +11,11 @@ end
 describe("a question", function()
     it("has the type names of arguments", function()
         local function questions(list) return new_house(("questions = { %s }"):format(list)):grants "questions 1" end
-        assert.same(
-            questions [[{ "a", "text" }, { "b", "amount", min = 5 }, { "c", "checkbox" },
-                { "d", "choice", choices = { "x", { "y", label = "Y" } } }]],
-            questions [[{ "a", "string" }, { "b", "money", min = 5 }, { "c", "bool" },
-                { "d", { "x", { "y", label = "Y" } } }]])
+        local asked = questions [[{ "a", "string" }, { "b", "money", min = 5 }, { "c", "bool" },
+            { "d", { "x", { "y", label = "Y" } } }]]
+        local types = {}
+        for i, question in ipairs(asked.questions or asked) do types[i] = question.type end
+        assert.same({ "text", "amount", "checkbox", "choice" }, types)
         assert.error_matches(function() questions '{ "d", { "x" }, choices = { "y" } }' end, "given twice")
     end)
 end)
