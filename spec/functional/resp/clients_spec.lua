@@ -241,9 +241,11 @@ describe("clients that retry automatically", function()
             finally(function() client:close() end)
             return client
         end
-        local first, second = library(1), library(2)
+        local first, second, other = library(1), library(2), library(1)
         assert(first:json("BEST", "1", "twice", "2"))
+        assert(other:json("BEST", "1", "next", "1"))
         assert.matches("^CONFLICT .*%-%-request", (select(2, second:call("BEST", "1", "twice", "2"))))
+        assert.matches("^CONFLICT .*%-%-request", (select(2, second:call("BEST", "1", "next", "1"))))
         assert(first:json("RELEASE", assert(first:json("BEST", "1", "twice", "2")).order))
         assert(library(3):json("BEST", "1", "twice", "2"))
     end)

@@ -227,16 +227,21 @@ int verb_check(const struct resp_conn *c, const struct resp_verb *v, const struc
     return 0;
 }
 
+/* Bounds a connection's list of possible resends, which each of its writes searches. */
+#define RESENDS_MAX 1000
+
 /* Writes the service's response: JSON as a bulk string, or an error as one line with its code,
  * message and hint. */
 static void on_response(struct request *r, const struct answer *a)
 {
     struct resp_request *req = r->arg;
     struct buf *b = resp_output(req);
-    if (req->write) {
-        /* A client resends its unfinished writes right after it reconnects. Once one write has
-         * completed, later writes on this connection therefore count as new. */
-        req->conn->resends.write_completed = true;
+    struct resend_state *resends = &req->conn->resends;
+    /* A client resends its unfinished writes right after it reconnects. Once one write has
+     * completed, later writes on this connection therefore count as new. Without the setting
+     * `resends`, a rejected write may be the first of several resends, so it does not count. */
+    if (req->write && (a->code == 0 || resends->window_ms != 0 || resends->count >= RESENDS_MAX)) {
+        resends->write_completed = true;
     }
     if (a->code == 0) {
         put_bulk(b, a->json);
