@@ -1,6 +1,7 @@
 --- Keeps a line from writing something that the user did not mean: with an unexpected nil, or with a variable that
 --- a failed line has not replaced (docs/program/console.md#after-a-mistake).
 local bytecode = require "checker.bytecode"
+local dropped_results = require "console.prompt.dropped_results"
 local gate = require "console.gate"
 local json = require("base.host").json
 local line_help = require "console.prompt.line_help"
@@ -48,10 +49,45 @@ end
 ---@field undefined string[] The undefined names that it has read, and that the user has not been asked about.
 ---@field widened? string Describes a selector that was nil, unless the user has been asked about it.
 ---@field rejections? string[] The warnings about its rejected writes.
+---@field dropped? Problem The first rejection whose result it drops, if there is no terminal.
 ---@field answers? string[] The options that its questions have added, if it has passed the gate.
 ---@field has_returned? boolean Whether it has ended at a `return` inside a statement.
 ---@field has_result? boolean
 ---@field refusal? Problem Why the console has not confirmed its write.
+
+--- Returns the rejection that is in a variable which no statement has read, not even the running one.
+---@return Problem?
+local function unread_rejection(session)
+    local unread = session.unread_rejection
+    if unread and dropped_results.reads(session.running.text, unread.global) then session.unread_rejection = nil end
+    return session.unread_rejection and unread.problem
+end
+
+--- Notes a rejected write that nobody would notice, because there is no terminal and the code does not look at it.
+local function note_rejection(session, text, command)
+    if session.typed or session.scratch then return end
+    local is_unread, global = dropped_results.find(session.running.text, command)
+    if not is_unread then return end
+    local problem = { code = "CONFLICT", message = text .. ", and the code does not look at that",
+        hint = "test the result, or write `local _ =` before the call if it does not matter" }
+    if global then
+        session.unread_rejection = { global = global, problem = problem }
+    else
+        session.running.dropped = session.running.dropped or problem
+    end
+end
+
+--- Raises an unread rejection before a line that may write, unless it is Lua, whose writes the node announces.
+---@param session ConsoleSession
+---@param line string
+function M.check_unread(session, line)
+    local code = line:gsub("^%s*=", "")
+    local chunk, mistake = load(code, "", "t")
+    local is_lua = chunk or load("return " .. code, "", "t") or tostring(mistake):find "<eof>$"
+    if is_lua and not line_help.command_of(line) then return end
+    local problem = unread_rejection(session)
+    if problem then program.fail(problem.code, problem.message, problem.hint) end
+end
 
 --- Raises a Problem if a write of the running statement is doubtful, unless a person confirms it.
 ---@param session ConsoleSession
@@ -59,6 +95,8 @@ end
 function M.check_write(session, command)
     if session.scratch then return end -- A copy has `undo`, and a `_` of its own.
     local running, doubts = session.running, {}
+    local unread = running.dropped or unread_rejection(session)
+    if unread then program.fail(unread.code, unread.message, unread.hint) end
     local is_stale = session.has_stale_result and uses_result(session, running.text)
     local inherited = variables.find(session)
     doubts[1] = is_stale and STALE or nil
@@ -88,7 +126,9 @@ function M.answer(session, text)
     running.widened = running.widened or asked.widened
     if asked.rejected then
         running.rejections = running.rejections or {}
-        table.insert(running.rejections, ("warning: `%s` was rejected: %s"):format(asked.command, asked.rejected))
+        local rejection = ("`%s` was rejected: %s"):format(asked.command, asked.rejected)
+        table.insert(running.rejections, "warning: " .. rejection)
+        note_rejection(session, rejection, asked.command)
     end
     if asked.writes then running.refusal = select(2, program.try(M.check_write, session, asked.command)) end
     session.connection:answer(json.encode { confirmed = not running.refusal })
@@ -103,6 +143,7 @@ function M.finish(session, succeeded)
     if succeeded and slip then program.note("warning: " .. slip) end
     for _, warning in ipairs(succeeded and running.rejections or {}) do program.note(warning) end
     if session.scratch then return end
+    unread_rejection(session)
     if succeeded then
         local copies_stale = session.has_stale_result and not running.has_result and uses_result(session, running.text)
         variables.succeeded(session, slip and { text = "this uses the result of a line in which " .. slip }

@@ -45,6 +45,7 @@ local STATEMENT_BYTES_MAX = 16 * 1024 * 1024 -- The same as REQUEST_BYTES_MAX in
 ---@field statement string The lines of an unfinished statement.
 ---@field sessions integer The number of the connection's session for which the lines are meant, or 0 at first.
 ---@field starts table<string, true> How the statements of that session have started.
+---@field unread_rejection? { global: string, problem: Problem } A rejected write, and the variable with its nil.
 ---@field commands_of? Connection The one whose commands line_help has.
 ---@field failed? boolean Whether any statement has failed.
 ---@field running RunningStatement The current statement, or else the last one.
@@ -266,6 +267,7 @@ local function run_on_node(session, statement, hooks, runner)
     local status, problem = (runner or session.connection):run_line(statement, hooks)
     if status ~= INCOMPLETE then lost_session.note(session, statement) end
     if running.refusal then return program.FAILED, running.refusal end
+    if running.dropped and status == program.DONE then return program.FAILED, running.dropped end
     if status == INCOMPLETE and not problem then return nil end
     if status == program.DONE then line_amounts.say(session, statement) end
     if status >= 0 then time_notes(session.printer, session.connection, line_help.words(statement), problem) end
@@ -464,6 +466,7 @@ local function run_line(session, line)
     line = line_help.without_semicolon(line)
     if own_lines.is_expression(session, line) then line = "= " .. line end
     if session.cached and may_write(session, line) then session:drop_cached() end
+    if session.unread_rejection and may_write(session, line) then doubts.check_unread(session, line) end
     if line:find(" --help", 1, true) then load_commands(session) end -- A user's command may have this option.
     local succeeded = own_lines.run(session, without_set(session, line))
     if succeeded ~= nil then return succeeded end
@@ -638,6 +641,10 @@ function M.run(o)
         run_commands(session, o.commands)
     else
         run_pipe(session)
+    end
+    if session.unread_rejection and not session.failed then
+        program.report(session.unread_rejection.problem)
+        session.failed = true
     end
     session:discard()
     return session.exit_status or session.failed and not typed and program.FAILED or program.DONE

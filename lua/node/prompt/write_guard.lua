@@ -7,14 +7,15 @@ local M = {}
 
 local REJECTIONS_MAX = 10
 
----@type { is_confirmed?: boolean, rejections: integer }
+---@type { is_confirmed?: boolean, rejections: integer, reported: table<string, true> }
 local statement
 
 --- The statement may drop the rejection of a write, so the console hears of it too.
 ---@param line ConsoleLine
 local function report(line, command, outcome)
-    if not outcome.code or statement.rejections == REJECTIONS_MAX then return end
-    statement.rejections = statement.rejections + 1
+    if not outcome.code or statement.rejections >= REJECTIONS_MAX and statement.reported[command] then return end
+    statement.rejections, statement.reported[command] = statement.rejections + 1, true
+    statement.is_confirmed = nil -- The console decides again about the next write.
     local more = statement.rejections == REJECTIONS_MAX and " (further rejections are not shown)" or ""
     line.ask_client("confirm", json.encode { command = command, writes = false,
         rejected = ("%s %s%s"):format(outcome.code, utf8.len(outcome.message) and outcome.message or "", more) })
@@ -48,7 +49,7 @@ function M.start(line, host)
             return outcomes
         end })
     end
-    statement = { rejections = 0 }
+    statement = { rejections = 0, reported = {} }
 end
 
 return M

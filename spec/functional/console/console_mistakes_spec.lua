@@ -225,6 +225,22 @@ describe("after a mistake, the console", function()
         assert.equal("$who", booked())
     end)
 
+    it("stops a pipe before the next write if the code does not look at a rejection", function()
+        c:must(1, "book", "e" .. count, "ann", "A1")
+        local BOOK, NEXT = "usher.book { 'EVENT', 'bo', 'A1' }", "assert(usher.book { 'EVENT', 'cy', 'A2' })"
+        for _, lines in ipairs { "x = %s", "x = %s\nbook EVENT cy A2", "x = %s\n" .. NEXT, "x = %s; " .. NEXT,
+            "%s; " .. NEXT, "for _ = 1, 2 do local x = %s end\n" .. NEXT } do
+            local status, _, err = pipe(lines:format(BOOK))
+            assert.same({ 1, "ann" }, { status, booked() }, lines)
+            assert.matches("`book` was rejected: TAKEN.*does not look", err)
+        end
+        for _, lines in ipairs { "x = %s\nif not x then\nassert(usher.set { 'k', 1 })\nend\nset k 2",
+            "if not %s then assert(usher.set { 'k', 1 }) end", "do local _ = %s end\nset k 2" } do
+            local status, _, err = pipe(lines:format(BOOK))
+            assert.equal(0, status, err)
+        end
+    end)
+
     it("reports a rejected write once, even if the statement drops it", function()
         local _, _, err = pipe "book EVENT ann A1\nx = usher.book('EVENT', 'bo', 'A1')\nusher.book('EVENT', 'b', 'A1')"
         assert.equal(2, select(2, err:gsub("TAKEN", "")), err)

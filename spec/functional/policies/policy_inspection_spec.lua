@@ -70,7 +70,7 @@ describe("looking inside a policy on a node", function()
     end)
 
     it("exports the cost of each rule from a sample of the requests", function()
-        assert.equal(0, (c:run("console", "-c", 'for _ = 1, 1024 do usher.hold("gala", "eve", "A9") end')))
+        assert.equal(0, (c:run("console", "-c", 'for _ = 1, 1024 do local _ = usher.hold("gala", "eve", "A9") end')))
         local _, metrics = web:get(1, "/metrics")
         assert.matches('\nusher_rule_samples_total{rule="slow"} 1\n', metrics, 1, true)
         assert.matches('\nusher_rule_instructions_total{rule="slow"} 40%d%d\n', metrics)
