@@ -99,7 +99,8 @@ return imports.commands {
     name = "members", title = words.members, unit = words.members, entries = entries_of, describe = describe,
     fields = { { "number" }, { "email", lenient = true }, { "name" },
         { "first_name", yields = { "name" } }, { "last_name", yields = { "name" } }, { "starts" }, { "ends" },
-        { "status", flags = "archived, suspended", subject = "membership, member, mitglied, membre, socio" },
+        { "status", flags = "archived, suspended",
+            subject = "membership, member, mitglied, membre, socio, card, subscription" },
         { "zone", "text", column = false, title = words.zone } },
     add = add, state = state, label = label, remove = function(tx, id) tx:records "membership":delete(id) end,
 }

@@ -133,7 +133,7 @@ return imports.commands {
         { "email", lenient = true }, { "phone" },
         { "seats", yields = { "seat" } }, { "section" }, { "row" }, { "seat" }, { "ticket_type" }, { "quantity" },
         { "price", title = words.price }, { "unit_price", title = words.unit_price, yields = { "price" } },
-        { "currency" }, { "barcode" }, { "status" }, { "booked_at", watch = false },
+        { "currency" }, { "barcode" }, { "status", subject = "subscription" }, { "booked_at", watch = false },
         { "since", "date", years = true,
             title = words.since,
             headings = "subscriber since, since, first season, abonnent seit, abo seit, seit, depuis, desde" },

@@ -19,9 +19,11 @@ M.NEUTRAL = [[the, of, is, s, in, de, des, du, d, l, la, le, del, da, do, di, de
 --- The words beside "status" in a heading that is about the row itself, unlike "Membership status" among bookings.
 M.OWN_STATUS = [[current, final, text, name, code, order, booking, reservation, registration, ticket, seat,
     attendee, sale, purchase, item, line, payment, financial, transaction, refund, cancellation, approval, rsvp, event,
-    gift, card, voucher, coupon, discount, subscription, bestell, buchung, zahlung, transaktion, umsatz, karte,
-    gutschein, storno, commande, billet, paiement, réservation, opération, pedido, entrada, pago, reserva, ordine,
-    pagamento, bestelling, betaal, betaling]]
+    bestell, buchung, zahlung, transaktion, umsatz, karte, storno, commande, billet, paiement, réservation, opération,
+    pedido, entrada, pago, reserva, ordine, pagamento, bestelling, betaal, betaling]]
+
+--- The `subject` of the status in a list of codes or gift cards.
+M.CODE_NOUNS = "gift, card, voucher, coupon, discount, gutschein"
 
 local IN_FORCE = "valid, active, enabled, aktiv, gültig, actif, activo, activa, válido, válida"
 

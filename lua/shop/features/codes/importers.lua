@@ -357,7 +357,7 @@ return { {
         { "maximum", "money", title = text "cap", headings = "max discount, maximum discount, discount cap" },
         { "no_limit", "choice", column = false, values = { { "once" }, { "unlimited" } } },
         { "starts" }, { "ends" },
-        { "status", partial = true, foreign = SHIPPING, values = {
+        { "status", partial = true, foreign = SHIPPING, subject = vocabulary.CODE_NOUNS, values = {
             { "valid", "active, enabled, unused, available, new, issued, aktiv, gültig, actif" },
             { "ended", STATUSES[2][2] .. ", used, redeemed, spent, eingelöst, utilisé, usado, canjeado" } } },
     },

@@ -56,6 +56,7 @@ return {
     name = "gift-cards", title = words.text "gift_cards", unit = words.text "gift_cards", entries = cards_of,
     describe = function(entry, job) return consequences.card(entry, job.set.zone or select(2, venue_defaults(job))) end,
     fields = { { "code", required = true }, { "balance", watch = true }, { "amount", yields = { "balance" } },
-        { "currency" }, { "ends" }, { "status" }, { "pin" }, { "time_zone" },
+        { "currency" }, { "ends" }, { "status", subject = require("base.tables.vocabulary").CODE_NOUNS },
+        { "pin" }, { "time_zone" },
         { "zone", "text", column = false, title = words.text "zone" } },
 }

@@ -89,7 +89,8 @@ describe("the table reader", function()
     end)
 
     it("does not use the status of something else", function()
-        for _, heading in ipairs { "Membership status", "Member status", "Adress-Status", "Mitgliedsstatus" } do
+        for _, heading in ipairs { "Membership status", "Member status", "Adress-Status", "Mitgliedsstatus",
+            "Card status", "Voucher status", "Gift card status", "Subscription status" } do
             local text = with("Status," .. heading, "Paid,Expired", "Paid,Active")
             assert.equal("unused status", outcome(text), heading)
             assert.same({ "valid", "valid" }, column(outcome(text, { ignore = { heading } }), "status"))
