@@ -238,6 +238,16 @@ describe("a question", function()
         assert.is_nil(c:json(1, "get", "k", "--linearizable"))
     end)
 
+    it("names the limits that `set-code` would drop", function()
+        c:must(1, "set-code", "HALF", "voucher", "--percent", "50", "--event", "gala", "--per-customer", "1",
+            "--uses", "9")
+        shell "usher set-code HALF voucher --percent 50 --uses 20"
+        t:wait "drop the code's --event, --per-customer. Continue?"
+        t:line "n"
+        t:wait "[ended 1]"
+        assert.equal(9, c:must(1, "codes", "HALF")[1].uses)
+    end)
+
     it("lets `set-code` replace a gift card after a yes", function()
         shell "usher set-code 100 gift-card --amount 1000"
         t:wait "[y/N]"

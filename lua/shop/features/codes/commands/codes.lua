@@ -175,8 +175,8 @@ local TERMS = {
         help = "what one use is, and what `--amount` applies to; defaults to order, or to ticket for a pass" },
     { "uses", "int", help = "how often the code can be used; defaults to 1" },
     { "unlimited", "bool", help = "allow any number of uses" },
-    { "per-customer", "int", help = "how often one customer can use the code" },
-    { "per-event", "int", help = "how many of the code's tickets can be for one event" },
+    { "per-customer", "int", selects = true, help = "how often one customer can use the code" },
+    { "per-event", "int", selects = true, help = "how many of the code's tickets can be for one event" },
     { "event", "event", selects = true, many = true, empty_is_all = true,
         help = "limit the code to this event; may be repeated" },
     { "from", "time", help = "when the code becomes valid" },
@@ -194,11 +194,11 @@ return {
         example = "set-code SPRING voucher --amount 1000",
         description = [[Stores a code that customers can give with `--code`. The code is valid for events that belong to
             a production. For events outside productions, the code is valid only if the policy has a `codes` field. If
-            the code exists, its definition is replaced. Orders that already use it keep their discount, and still count
-            toward its usage limits. To add money to a gift card, set it again with a higher amount. To lower its
-            balance, add `--yes`.]],
+            the code exists, its definition is replaced, and the shell and the console ask before that drops a limit.
+            Orders that already use it keep their discount, and still count toward its usage limits. To add money to a
+            gift card, set it again with a higher amount. To lower its balance, add `--yes`.]],
         args = { CODE, KIND },
-        options = { { "yes", "bool", help = "replace a gift card even if it loses some of its balance" },
+        options = { { "yes", "bool", help = "replace a code even if it loses a limit or some of its balance" },
             table.unpack(TERMS) },
         errors = {
             BADARG = "The code or an option is invalid, or an option does not apply to this kind of code.",

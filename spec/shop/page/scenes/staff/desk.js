@@ -405,8 +405,8 @@ exports.settles = async (tools) => {
 /** The amounts change while they are on the screen, so the page shows the new ones and records nothing. */
 exports.binds = async (tools) => {
     const { visit, must, show, moneyOf } = desk(tools);
-    const setCard = async (amount) =>
-        assert.equal((await tools.command("set-code", { code: "CARD-BOUND", kind: "gift-card", amount })).amount, amount);
+    const setCard = async (amount) => assert.equal(
+        (await tools.command("set-code", { code: "CARD-BOUND", kind: "gift-card", amount, yes: true })).amount, amount);
     await show("bound", "Macbeth", 24);
     await setCard(2000);
     const page = await visit("/staff/events/bound"), changed = page.locator(".panel").getByText("The amount has changed.");
