@@ -127,6 +127,30 @@ local function add_dropped(dropped, own, inherited, prefix)
     return dropped
 end
 
+local DESTINATIONS = { "alarms", "mail", "offsite", "webhooks" }
+
+local function has_other_nodes(own, inherited)
+    if type(own.nodes) ~= "table" or type(inherited.nodes) ~= "table" then return false end
+    for i = 1, math.max(#own.nodes, #inherited.nodes) do
+        if own.nodes[i] ~= inherited.nodes[i] then return true end
+    end
+    return false
+end
+
+--- Returns the keys through which another cluster would send things to where its base does, without saying so.
+local function shared_destinations(own, inherited)
+    local shared = {}
+    if not has_other_nodes(own, inherited) then return shared end
+    for _, key in ipairs(DESTINATIONS) do
+        if inherited[key] and own[key] == nil then shared[#shared + 1] = key end
+    end
+    local merges_webhooks = own.merge and can_merge(own.webhooks, inherited.webhooks)
+    for _, name in ipairs(merges_webhooks and sorted_keys(inherited.webhooks) or {}) do
+        if inherited.webhooks[name] and own.webhooks[name] == nil then shared[#shared + 1] = "webhooks." .. name end
+    end
+    return shared
+end
+
 --- Returns a problem for the profile, and for each of its bases, that loses or inherits keys without saying so.
 local function inheritance_problems(profiles, name)
     local problems, given = {}, profiles[name]
@@ -137,6 +161,9 @@ local function inheritance_problems(profiles, name)
         local refilled = given.merge and find_refilled(given, inherited_source(profiles, given.extends), "")
         problems[#problems + 1] = refilled and ("%s.%s: {} would inherit all of it from %s; write false to remove it, "
             .. "or leave it out to inherit it"):format(name, refilled, given.extends) or nil
+        local shared = shared_destinations(given, inherited_source(profiles, given.extends))
+        problems[#problems + 1] = shared[1] and ("%s: has other nodes than %s, but would send to the same places; "
+            .. "state %s, each as a value or as false"):format(name, given.extends, table.concat(shared, ", "))
         name, given = given.extends, profiles[given.extends]
     end
     return problems

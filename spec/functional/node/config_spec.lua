@@ -54,6 +54,18 @@ describe("the profile", function()
             assert.equal("", check 'data = "d"')
         end)
 
+        it("must say where it sends things if it has other nodes", function()
+            local function check(keys)
+                files.write(dir .. "/config.lua", ([[return { default = { extends = "live", %s }, live = {
+                    nodes = { "localhost:1" }, mail = { relay = "smtp://localhost:3", from = "a@b.example" } } }]])
+                    :format(keys))
+                return select(3, process.run { cluster.usher, "config", "check", "--file", dir .. "/config.lua" })
+            end
+            assert.matches("default: has other nodes than live.*state mail,", check 'nodes = { "localhost:2" }')
+            assert.equal("", check 'nodes = { "localhost:2" }, mail = false')
+            assert.equal("", check 'nodes = { "localhost:1" }')
+        end)
+
         it("merges tables but not lists, and validates the result", function()
             local web, err = show 'merge = true, web = { names = { "b" }, shop = { colour = "#222222" } }'
             assert.same({ "a:2", { "b" }, "Globe", "#222222", "" },
