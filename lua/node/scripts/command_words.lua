@@ -171,7 +171,8 @@ function M.of_table(name, definition, arguments)
         if left == 0 then break end
         local argument = accepted[i]
         local value, before = given[argument.key], #values
-        if value == false and argument.selects then value, left = nil, left - 1 end -- As for an option.
+        local is_omitted = value == false and argument.selects and argument.means ~= "any" -- As for an option.
+        if is_omitted then value, left = nil, left - 1 end
         if omitted and not argument.flag and (value ~= nil or given[unnamed] ~= nil) then
             local missing = fill_gap(values, omitted)
             if missing and missing.required then return with_values(line, values) end -- The node names it.

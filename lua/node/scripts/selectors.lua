@@ -76,8 +76,9 @@ function M.problem(name, accepted, given)
             is_missing = value == nil and (is_missing or M.last_position(given) >= position)
         end
         if argument.selects and (is_missing or argument.many and is_emptied(value, argument)) then
-            return ("`%s` of %s is nil; to omit it on purpose, write `%s = VALUE or false`")
-                :format(argument.key, name, argument.key)
+            local remedy = argument.means == "any" and "leave it out of the table" -- There, false is a value.
+                or ("write `%s = VALUE or false`"):format(argument.key)
+            return ("`%s` of %s is nil; to omit it on purpose, %s"):format(argument.key, name, remedy)
         end
     end
     return nil

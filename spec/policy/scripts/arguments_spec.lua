@@ -42,6 +42,19 @@ describe("a script's arguments to a command", function()
         assert.equal("free", house:status "A1")
     end)
 
+    it("book nothing as paid by a nil", function()
+        assert.matches("`method` of book is nil", run('assert(usher.book { "1", "ann", "A1", method = none })').message)
+    end)
+
+    it("delete no key by a nil", function()
+        for _, code in ipairs { '"k", none', '"k", tonumber "4,5"', 'key = "k", value = none' } do
+            assert.matches("`value` of set is nil", run(("assert(usher.set { %s })"):format(code)).message)
+        end
+        assert.same({ status = 0, output = "false\nnil\n" }, run [[
+            assert(usher.set { "k", value = false }) print(usher.get("k").value)
+            assert(usher.set { "k" }) print((usher.get "k"))]])
+    end)
+
     it("lose no filter to a nil, however and wherever the table is written", function()
         local module = path:match "[^/]*$" .. "_filter"
         files.write(path .. "_filter.lua", "return function(e) return { event = e } end")

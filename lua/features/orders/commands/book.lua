@@ -402,7 +402,7 @@ local CODE = { "code", "string", secret = true, means = "code", many = true,
     help = "a presale, discount or other code that the policy checks" }
 local METADATA = { "metadata", "json", personal = true, means = "object",
     help = "a JSON object that is stored with the order and returned unchanged" }
-local METHOD = { "method", "string", means = "method",
+local METHOD = { "method", "string", selects = true, means = "method",
     help = "how the booking was paid: cash, card, transfer or a provider's name" }
 local REFERENCE = { "reference", "string", means = "reference",
     help = "the provider's ID of the payment, or a receipt number" }

@@ -86,7 +86,7 @@ return {
             a `null` inside it counts as absent.]],
         args = {
             { "key", "string", means = "key", help = "the key, up to 512 bytes" },
-            { "value", "string", means = "any", optional = true,
+            { "value", "string", selects = true, means = "any", optional = true,
                 help = "JSON, or plain text that is stored as a string, up to 64 KiB" },
         },
         errors = { BADARG = "The key is invalid, or the value is malformed JSON." },
