@@ -111,6 +111,24 @@ describe("usher apply with two admins", function()
         end
     end)
 
+    it("refuses without a terminal what a rollback would ask about", function()
+        local own = cluster.new { n = 1 }
+        finally(function() own:close() end)
+        local function refused(question, ...)
+            local status, _, err = own:run("policy", "rollback", ...)
+            assert.equal(1, status, err)
+            assert.matches("a terminal would ask: .*" .. question, err)
+        end
+        own:must(1, "deploy-policy", 'return policy { hold_ttl = "1m" }')
+        refused "default policy"
+        refused("default policy", "--force")
+        own:must(1, "deploy-policy", 'return policy { hold_ttl = "2m" }')
+        assert.equal(0, (own:run("policy", "rollback")))
+        refused("further back", "--author", "ci")
+        assert.equal(0, (own:run("policy", "rollback", "--yes")))
+        assert.equal(0, own:must(1, "policies")[1].restored)
+    end)
+
     it("counts the bookings afterwards if the state is large", function()
         files.write(root .. "/fill.lua", 'for i = 1, 570 do assert(usher.set { "k" .. i, ("x"):rep(60000) }) end')
         assert.equal(0, (c:run("run", "--yes", root .. "/fill.lua")))

@@ -171,8 +171,7 @@ end
 
 --- Two admins may react to the same fault, and the second would go back one version too far. Returns the options
 --- that make the rollback fail if a colleague is faster.
-local function confirm_further_rollback(connection, args)
-    if args[1] or not gate.has_person() then return {} end
+local function confirm_further_rollback(connection)
     local newest = host.json.decode(program.try(connection.call, connection, { "policies" }) or "[]")[1]
     if not newest then return {} end
     local question = newest.restored and ("%s already rolled back to version %d at %s. Go further back?"):format(
@@ -182,25 +181,31 @@ local function confirm_further_rollback(connection, args)
     return { "--expect", tostring(newest.version) }
 end
 
---- Prints what a rehearsal has against a rollback. A person is asked only before all rules and prices are lost.
+--- Prints what a rehearsal has against a rollback.
 local function advise_on_rollback(connection, args)
     if program.has_option(args, "--no-test") or program.has_option(args, "--force") then return end
     local others = program.without(args, { ["--yes"] = true, ["--dry-run"] = true })
     local planned = host.json.decode(program.try(connection.call, connection,
         program.join({ "usher:policy", "rollback", "--check" }, others)) or "{}")
     for _, warning in ipairs(planned.warnings or {}) do program.note("warning: " .. warning) end
-    local may_ask = planned.restored == 0 and args[1] ~= "0" and #others == #args and gate.has_person()
-    if may_ask and not gate.confirm(connection, "Restore the default policy?") then
+end
+
+--- Asks before all rules and prices are lost.
+local function confirm_default_policy(connection)
+    local planned = program.try(connection.call, connection, { "rollback-policy", "--dry-run" })
+    if host.json.decode(planned or "{}").restored == 0
+        and not gate.confirm(connection, "Restore the default policy, which has none of your rules and prices?") then
         program.fail("DENIED", "nothing was rolled back")
     end
 end
 
 local function roll_back(o)
-    local args = program.join(o.args, o.given)
     local printer = printers.new(o.format)
     local connection <close> = cluster.connect(o)
-    local expected = confirm_further_rollback(connection, args)
-    advise_on_rollback(connection, args)
+    local asks = not (o.args[1] or o.yes or o.dry_run)
+    local expected = asks and not o.expect and confirm_further_rollback(connection) or {}
+    advise_on_rollback(connection, program.join(o.args, o.given))
+    if asks then confirm_default_policy(connection) end
     printer:print(send_change("rollback", connection, program.join(o.args, o.sent, expected)))
 end
 
