@@ -114,6 +114,18 @@ function M.find(schema, name)
     return nil, ("there is no setting '%s'%s"):format(name, schema[1] and did_you_mean.hint(name, known) or "")
 end
 
+--- Returns an error message if the new value of a duration is text without a unit. Such a value that is already stored
+--- means seconds, and stays valid.
+---@param field table An entry of the schema.
+---@param value any
+---@param stored any The setting's present value.
+---@return string|nil
+function M.missing_unit(field, value, stored)
+    local number = field.type == "duration" and type(value) == "string" and value ~= stored and tonumber(value)
+    if not number or number == 0 then return nil end
+    return ("the setting '%s' needs a unit, as in 30s, 15m, 2h or 7d"):format(field.name)
+end
+
 --- Reads `NAME=VALUE` into `values`. Returns true, or nil and an error message. The message never repeats the value.
 ---@param schema table[]
 ---@param assignment string
@@ -128,6 +140,8 @@ function M.assign(schema, assignment, values)
     if PARSE[field.type] then value = PARSE[field.type](text) end
     local fault = M.fault(field, value)
     if fault then return nil, ("the setting '%s' %s"):format(name, fault) end
+    local no_unit = M.missing_unit(field, value, values[name])
+    if no_unit then return nil, no_unit end
     values[name] = value
     return true
 end

@@ -123,6 +123,7 @@ describe("a plugin's settings", function()
         for _, bad in ipairs { "tries=0", "tries=x", "mode=other", "wait=soon", "url=ftp://a", "trys=1", "tries" } do
             rejected(house, "change-plugin a set --set on=true --set " .. bad, "BADARG")
         end
+        has(rejected(house, "change-plugin a set --set wait=14", "BADARG").message, "'wait' needs a unit")
         rejected(house, "change-plugin a set --unset url", "BADARG")
         assert.is_false(seen(house).on)
         house:run "change-plugin a set --set tries=5 --set mode=live --unset on"

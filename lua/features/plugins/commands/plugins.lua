@@ -221,7 +221,9 @@ local function apply_settings(req, manifest, values)
     for _, assignment in ipairs(req.set or {}) do or_reject(settings.assign(manifest.settings, assignment, kept)) end
     for name, value in pairs(req.values or {}) do
         local field, message = settings.find(manifest.settings, name)
-        kept[or_reject(field, message, name).name] = value
+        local no_unit = settings.missing_unit(or_reject(field, message, name), value, values[name])
+        or_reject(not no_unit, no_unit, name)
+        kept[name] = value
     end
     return kept, or_reject(settings.resolve(manifest.settings, kept))
 end
