@@ -303,9 +303,56 @@ function M.unpriced_categories(tx, list, chart_id)
     return out
 end
 
---- Checks that a price list exists, is in `currency` (if given), and has a price for every category of the chart.
---- Returns an error message if not, and nil otherwise. The check is skipped if the policy has its own price function
---- for productions.
+local function has_own_prices(tx) return tx:settings().rulesets[M.RULESET].price ~= M.price end
+
+--- Returns the sorted keys of `prices` that are a category of no chart at all, because a list may serve several halls.
+local function unknown_categories(tx, prices, chart_id)
+    local names, page = {}, { chart_id }
+    for name in pairs(prices) do names[name] = name ~= "default" or nil end
+    local after
+    while page[1] and next(names) do
+        for _, id in ipairs(page) do
+            for _, category in ipairs(tx:chart(id).categories) do names[category] = nil end
+            if not next(names) then return {} end
+        end
+        page = tx:charts(after)
+        after = page[#page]
+    end
+    local out = {}
+    for name in pairs(names) do out[#out + 1] = name end
+    table.sort(out)
+    return out
+end
+
+--- Returns an error message if a price matches no category, while a category of the chart gets the `default` price of
+--- the same ticket type.
+---@param tx Tx
+---@param id string The price list's ID.
+---@param list StoredPriceList
+---@param chart_id string
+---@return string|nil
+function M.misspelling(tx, id, list, chart_id)
+    if has_own_prices(tx) then return nil end
+    for i, entry in ipairs { list, table.unpack(list.types) } do
+        local defaulted = {}
+        for _, category in ipairs(tx:chart(chart_id).categories) do
+            if not entry.prices[category] and M.ticket_price(list, category, i > 1 and entry.type or nil) then
+                defaulted[#defaulted + 1] = category
+            end
+        end
+        local unknown = defaulted[1] and unknown_categories(tx, entry.prices, chart_id) or NONE
+        if unknown[1] then
+            table.sort(defaulted)
+            return ("these prices of the price list '%s' match no category: %s, while these categories of chart '%s' "
+                .. "get the default price: %s")
+                :format(id, table.concat(unknown, ", "), chart_id, table.concat(defaulted, ", "))
+        end
+    end
+end
+
+--- Checks that a price list exists, is in `currency` (if given), has a price for every category of the chart, and has
+--- no `misspelling`. Returns an error message if not, and nil otherwise. The check is skipped if the policy has its own
+--- price function for productions.
 ---@param tx Tx
 ---@param id string The price list's ID.
 ---@param chart_id string
@@ -313,7 +360,7 @@ end
 ---@return string|nil message
 ---@return table cause With a message, its `reason` and `values`.
 function M.problem(tx, id, chart_id, currency)
-    if tx:settings().rulesets[M.RULESET].price ~= M.price then return nil, {} end
+    if has_own_prices(tx) then return nil, {} end
     local list = M.get(tx, id)
     if not list then
         return ("there is no price list '%s'"):format(id),
@@ -328,7 +375,7 @@ function M.problem(tx, id, chart_id, currency)
         return ("the price list '%s' has no price for these categories: %s"):format(id, categories),
             { reason = "categories_without_price", values = { price_list = id, categories = categories } }
     end
-    return nil, {}
+    return M.misspelling(tx, id, list, chart_id), {}
 end
 
 return M

@@ -302,3 +302,17 @@ describe("an order that was split off", function()
         h:grants("move $o A1 A6", { price = 1200 - 17 })
     end)
 end)
+
+describe("a misspelled category of a price list", function()
+    local WRONG = { currency = "EUR", prices = { stals = "40", default = "10" } }
+
+    it("is refused when the list is in use, or goes on sale", function()
+        local h = house()
+        local BOTH = "no category: stals, .*default price: circle, stalls"
+        assert.matches(BOTH, h:refuses(set_list("evening", WRONG), { code = "CONFLICT" }).message)
+        h:grants(set_list("wrong", WRONG))
+        assert.matches(BOTH, h:refuses("set-production play --price-list wrong", { code = "CONFLICT" }).message)
+        h:grants { "add-chart", "other", '[{"row":"A","seats":2,"category":"stals"}]' }
+        h:grants(set_list("evening", WRONG))
+    end)
+end)

@@ -156,6 +156,28 @@ local function check_currency(tx, id, currency)
     end
 end
 
+--- Rejects a change that misspells a category for a coming date of a published production. A fault that the list has
+--- already, for example since a chart has changed, does not prevent other changes.
+local function check_spelling(tx, id, list, old)
+    local is_checked = {}
+    local function check(chart)
+        local problem = not is_checked[chart] and tx:chart(chart) and lists().misspelling(tx, id, list, chart)
+        is_checked[chart] = true
+        if problem and not (old and problem == lists().misspelling(tx, id, old, chart)) then
+            deny { code = "CONFLICT", message = problem, hint = "correct the name, or remove that price" }
+        end
+    end
+    local productions = require "features.productions.productions"
+    for _, production in ipairs(productions_using(tx, id)) do
+        if production.status ~= "draft" then
+            check(production.chart)
+            for _, event in ipairs(productions.events(tx, production.id)) do
+                if (event.starts_at or math.huge) > tx.now then check(event.chart) end
+            end
+        end
+    end
+end
+
 --- Implements `set-price-list`, which creates or replaces a list together with its promotion codes.
 local function set_list(tx, req)
     -- An ID must not contain control characters, whitespace or any of * , / : =, and must not start with "-".
@@ -166,6 +188,7 @@ local function set_list(tx, req)
     local old = lists().get(tx, req.id)
     local old_codes = codes_of(tx, req.id, old)
     check_currency(tx, req.id, list.currency)
+    check_spelling(tx, req.id, list, old)
     list.changed_at = tx.now
     if #json.encode(list) > RECORD_BYTES_MAX then
         deny { code = "TOOBIG", message = ("a price list can have at most %d KiB"):format(RECORD_BYTES_MAX // 1024) }
