@@ -1,5 +1,6 @@
 --- Checks whether the prices that a policy sets with `rules.price_zones` match the seat categories of the existing
 --- events, and whether its charges say which percentages are taxes.
+local event_times = require "engine.event_times"
 local policy = require "engine.policy"
 
 local M = {}
@@ -15,6 +16,7 @@ M.quotas = setmetatable({}, { __mode = "k" })
 --- The maximum number of events to examine. The limit keeps a policy deployment within its Lua instruction budget.
 local EVENTS_MAX = 20000
 local NAMES_SHOWN = 8
+local EVENTS_QUOTED_MAX = 20
 
 --- Returns the first few keys of a set, in alphabetical order and separated by commas.
 local function names_text(set)
@@ -48,6 +50,38 @@ local function group_events(tx, candidate)
         count, page = count + #page, tx:events(page[#page]) -- Fetch the events after the last one of this page.
     end
     return groups, page[1] == nil
+end
+
+--- A ticket for which the active policy fails has no price.
+local function has_priced_ticket(tx, event)
+    local is_done, tickets = pcall(require("features.prices.event_prices").tickets, tx, event, true)
+    for _, ticket in ipairs(is_done and tickets or {}) do
+        if ticket.price > 0 then return true end
+    end
+    return false
+end
+
+--- Returns an error if `candidate` has no `price` for an event on sale whose tickets have a price now. It runs the
+--- active policy's code, so a deployment that must always succeed cannot call it.
+---@param tx Tx
+---@param candidate table
+---@return string?
+function M.lost_price(tx, candidate)
+    local count, quoted, page = 0, 0, tx:events()
+    while page[1] and count < EVENTS_MAX do
+        for _, event in ipairs(page) do
+            if not (candidate.rulesets[event.ruleset] or candidate).price and event.status == "open"
+                and tx:settings(event).price and (event_times.ends_at(event) or math.huge) > tx.now then
+                if has_priced_ticket(tx, event) then
+                    return ("the policy lacks `price`, so the tickets of event '%s' would cost nothing")
+                        :format(event.id)
+                end
+                quoted = quoted + 1
+                if quoted == EVENTS_QUOTED_MAX then return nil end
+            end
+        end
+        count, page = count + #page, tx:events(page[#page])
+    end
 end
 
 --- Returns a policy and its rulesets.

@@ -222,7 +222,7 @@ describe("the console's Lua tools", function()
                     run = function(_, req) return { mine = req.word } end }
             end
             return policy { commands = { named "edit", named "timing" }, rulesets = { matinee = {} } }]])
-        assert.equal(0, (c:run("policy", "deploy", dir .. "/policy.lua", "--yes")))
+        assert.equal(0, (c:run("policy", "deploy", dir .. "/policy.lua", "--force")))
         assert.matches("mine +on", run "timing on")
         assert.matches("mine +file", run "edit file")
     end)

@@ -29,7 +29,7 @@ describe("the debugger", function()
             if ask.customer == "loop" then while true do end end
             if ask.customer == "bug" then return ask.order.id end
             return ask.customer ~= "lucky" or tx:random(2) == 1
-        end } } }]])
+        end } } }]], "--force")
         c:must(1, "backup", "tonight")
     end)
     teardown(function() c:close() end)

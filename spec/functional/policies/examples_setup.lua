@@ -12,8 +12,8 @@ local M = {}
 --- last command makes the booking; earlier ones prepare it.
 function M.sell_under_each(examples)
     local c
-    busted.setup(function() c = cluster.new { n = 1 } end)
-    busted.teardown(function() c:close() end)
+    busted.before_each(function() c = cluster.new { n = 1 } end)
+    busted.after_each(function() c:close() end)
 
     local function ask(event, line)
         local words = {}

@@ -83,7 +83,7 @@ describe("a policy from the profile", function()
             end)
         end
         for i = 1, 3 do assert.is_nil(c.nodes[i].process:output():find("differs from the active", 1, true)) end
-        c:must(1, "policy", "deploy", "return policy { name = 'other' }")
+        c:must(1, "policy", "deploy", "return policy { name = 'other' }", "--force")
         for i = 1, 3 do logged(i) end
         c:kill(2)
         c:start(2)

@@ -119,7 +119,7 @@ describe("policy rehearse", function()
         local gift = [[return policy { commands = { command { name = "gift",
             args = { { "event", "event" }, { "seats", "seat", many = true } },
             run = function(tx, req) return tx:book { customer = "gift", seats = req.seats } end } } }]]
-        c:must(1, "policy", "deploy", gift)
+        c:must(1, "policy", "deploy", gift, "--force")
         process.wait_for("the command is available", 30, function() return c:json(1, "gift", "1", "A8", "A9") end)
         local report = rehearse(1, policy(3, 500), "--last", "1")
         assert.same({ count = 1, seats = 2, money = 0 }, report.refused_now)

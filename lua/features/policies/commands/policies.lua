@@ -90,7 +90,10 @@ local function deploy_files(tx, req, files, extra, changed_version)
         if req.joint then req.joint.policy = candidate end
         local conflict = wrappers.conflict(candidate)
         if conflict then deny { code = "CONFLICT", message = conflict, hint = "rename one of the options" } end
-        local warnings, errors = require("features.prices.price_warnings").of_policy(tx, candidate)
+        local price_warnings = require "features.prices.price_warnings"
+        local warnings, errors = price_warnings.of_policy(tx, candidate)
+        local lost = tx.dry_run and not extra.restored and price_warnings.lost_price(tx, candidate)
+        if lost then warnings[#warnings + 1], errors[#errors + 1] = lost, lost end
         for _, feature in ipairs(require("engine.policy").features) do
             local text = feature.deployment_error and feature.deployment_error(tx, candidate)
             if text then warnings[#warnings + 1], errors[#errors + 1] = text, text end

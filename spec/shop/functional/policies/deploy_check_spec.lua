@@ -6,7 +6,8 @@ local process = require "spec.support.process"
 
 local GOOD = "return policy { price = function() return 5000 end }"
 local BROKEN = "return policy { price = function() return 1999 * 0.9 end }"
-local CONFIRM_FAILS = "return policy { hooks = { confirm = function() error 'no confirmation' end } }"
+local PRICED = "return policy { price = function() return 5000 end, "
+local CONFIRM_FAILS = PRICED .. "hooks = { confirm = function() error 'no confirmation' end } }"
 local FOR_GUESTS = [[return policy { price = function() return 5000 end, %s
     rules = { function(tx) if tx.user.guest then %s end return true end } }]]
 local POINTS = [[return plugin { name = "points", usher = "0.4", records = { account = {} }, %s
@@ -78,6 +79,15 @@ describe("the rehearsal before a deployment", function()
         assert.equal(0, (c:run("policy", "rollback")))
     end)
 
+    it("refuses a policy without a price while tickets on sale have one", function()
+        c:must(1, "add-event", "priced", '[{"row":"A","seats":2}]')
+        finally(function() c:must(1, "remove-event", "priced") end)
+        expect(0, "", deploy(GOOD))
+        expect(1, "nothing was deployed, because the policy lacks `price`.*cost nothing", deploy "return policy {}")
+        expect(0, "", deploy "return policy { price = function() return 0 end }")
+        expect(0, "", deploy "return policy {}")
+    end)
+
     it("refuses a policy without codes while a code is valid", function()
         expect(0, "", deploy "return policy { codes = {} }")
         c:must(1, "set-code", "CARD-7K2M9QX4", "gift-card", "--amount", "5000", "--currency", "EUR")
@@ -88,7 +98,7 @@ describe("the rehearsal before a deployment", function()
     end)
 
     it("refuses if only a ticket type or an order without tickets fails", function()
-        local SEATED = "return policy { hooks = { booked = function(tx, o) tx:set(o.id, o.seats[1].label) end } }"
+        local SEATED = PRICED .. "hooks = { booked = function(tx, o) tx:set(o.id, o.seats[1].label) end } }"
         expect(1, "fails for some ticket types or categories: INTERNAL a price function", deploy [[return policy {
             types = { "child" }, price = function(_, _, place) return place.type and 1999 * 0.5 or 1999 end }]])
         assert.not_matches("warning", expect(0, "", deploy(SEATED)))
@@ -101,7 +111,7 @@ describe("the rehearsal before a deployment", function()
     end)
 
     it("refuses if only standing tickets or one ruleset fail", function()
-        local GALA = "return policy { rulesets = { gala = { %s } }, %s }"
+        local GALA = PRICED .. "rulesets = { gala = { %s } }, %s }"
         expect(0, "", deploy(GALA:format("", "")))
         c:must(1, "add-event", "gig", '{"rows":[{"row":"A","seats":2}],"areas":[{"name":"FLOOR","capacity":5}]}')
         c:must(1, "add-event", "gala", '[{"row":"A","seats":2}]', "--rules", "gala")
@@ -131,7 +141,7 @@ describe("the rehearsal before a deployment", function()
     end)
 
     it("counts writing too much as an error, but not a rejection with the same code", function()
-        local HOOK = "return policy { hooks = { booked = function(tx) %s end } }"
+        local HOOK = PRICED .. "hooks = { booked = function(tx) %s end } }"
         local WRITER = HOOK:format 'local text = ("x"):rep(60000) for _ = 1, 600 do tx:set("list", text) end'
         -- The sanitizers make the writes five times as slow, so the limit on CPU time can come first.
         local function assert_too_big(code, message)
@@ -164,9 +174,9 @@ describe("the rehearsal before a deployment", function()
         expect(0, "cost 50 instead of 5000 in total.*for example `book e ann A1`: 50 instead of 5000",
             deploy("return policy { price = function() return 50 end }", "--dry-run"))
         expect(0, "warning: this policy would have rejected 1 of the last 1 sale",
-            deploy("return policy { rules = { function() return false end } }", "--dry-run"))
+            deploy(PRICED .. "rules = { function() return false end } }", "--dry-run"))
         expect(0, "warning: this policy would have rejected 1 of the last 1 sale",
-            deploy("return policy { rules = { function(_, ask) return ask.customer ~= 'ann' end } }", "--dry-run"))
+            deploy(PRICED .. "rules = { function(_, ask) return ask.customer ~= 'ann' end } }", "--dry-run"))
     end)
 
     it("refuses a plugin with new errors or a failing migration, and mentions a migration", function()

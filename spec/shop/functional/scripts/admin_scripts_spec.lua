@@ -16,7 +16,7 @@ describe("an admin script", function()
         c:must(1, "plugin", "install", "usher:mail", "--yes", "--set", "venue=Playhouse")
         finally(function()
             c:must(1, "plugin", "remove", "mail", "--purge")
-            c:must(1, "policy", "deploy", "return policy {}")
+            c:must(1, "policy", "deploy", "return policy {}", "--force")
         end)
         local order = c:must(1, "book", "gala", "ann", "A1", "A2", "--method", "cash").order
         c:must(1, "set-contact", order, "--name", "Ann", "--email", "ann@example.org")
