@@ -362,6 +362,14 @@ static void inherit_staff_role(struct command_def *def, const struct command_def
     }
 }
 
+/* The pages need a built-in command under load, whoever implements it. */
+static void inherit_priority(struct guest_def *guest, const struct guest_def *built_in)
+{
+    if (guest != NULL && built_in != NULL && built_in->priority > guest->priority) {
+        guest->priority = built_in->priority;
+    }
+}
+
 /* Prepares `entry` to replace the registered command `old`. Returns false, with nothing changed, if
  * memory runs out.
  *
@@ -389,6 +397,7 @@ static bool prepare_replacement(struct registered *entry, const struct registere
     }
     if (entry->replaced != NULL) {
         inherit_staff_role(entry->def, entry->replaced);
+        inherit_priority(entry->def->guest, entry->replaced->guest);
     }
     return true;
 }

@@ -9,7 +9,7 @@ local FROM_FILE = 'master_key = file(env "KEY_FILE")'
 
 local c, store, web, profile
 
-local function key_file(i) return ("%s/master-%d"):format(c.dir, i) end
+local function key_file(i) return ("%s/master-%d"):format(require("luv").fs_realpath(c.dir), i) end
 
 --- Runs `usher` on the machine of node i, and returns its status and output.
 local function run(i, name, ...)

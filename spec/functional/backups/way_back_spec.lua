@@ -216,8 +216,7 @@ describe("one machine", function()
         finally(function() other:close() end)
         files.write(other.config, PROFILE:format(('"%s"'):format(other:addresses()), other.dir, other.dir))
         local _, _, err = process.run({ cluster.usher, "restore", "--put-back", "--yes", "--file", other.config,
-            "--offsite",
-            store.url }, { env = stores.ENV })
+            "--offsite", store.url }, { env = stores.ENV })
         assert.matches("still runs at " .. c.nodes[1].address, err, 1, true)
         assert.matches("nothing was changed", err)
     end)

@@ -263,8 +263,9 @@ describe("a cluster that grows and shrinks", function()
         local function change(name, i)
             local address, is_kill_due = c.nodes[i].address, i % 2 == 0
             for _ = 1, 8 do
-                local running = process.start({ cluster.usher, name, address, "--timeout", "30", "--at",
-                    c:addresses() }, { out = c.dir .. "/change" })
+                local running = process.start({ cluster.usher,
+                    table.unpack(cluster.agreed { name, address, "--timeout", "30", "--at", c:addresses() }) },
+                    { out = c.dir .. "/change" })
                 process.wait_for(name .. " finishes", 60, function()
                     local status = running:ended()
                     if is_kill_due and count_all(("%s %s started"):format(name, address)) > 0 then

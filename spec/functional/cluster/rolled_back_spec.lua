@@ -268,7 +268,7 @@ describe("a single node that is put back from an image that is older than a rest
             copy(c.dir .. "/" .. name, ("%s/%s-image"):format(c.dir, name))
         end
         for _, seat in ipairs { "A2", "A3" } do
-            replace(v.store and "--offsite " .. v.store.url or "--until end")
+            replace(v.store and "--yes --offsite " .. v.store.url or "--until end")
             c:must(1, "jobs", "resume")
             c:must(1, "book", "1", "ann", seat)
             v:upload()
@@ -278,7 +278,7 @@ describe("a single node that is put back from an image that is older than a rest
 
     local function follow_advice()
         assert.matches("^run `usher restore %-%-put%-back`", doctor_row(c, "restore", "put back").advice)
-        restore("--put-back", "--yes")
+        restore "--put-back --yes"
         v:start()
         assert.same({}, process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end).conflicts)
     end

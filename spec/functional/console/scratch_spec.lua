@@ -271,7 +271,7 @@ describe("a scratch copy", function()
         t:line 'print("loop" .. "ing") while true do end'
         t:wait "looping"
         t:interrupt "interrupted"
-        must "purge"
+        must("purge", "--yes")
         t:wait_last "scratch(no copy)@default>"
         t:line "book gala ann A1"
         t:wait "has purged"

@@ -74,8 +74,9 @@ describe("a policy from the profile", function()
     end)
 
     it("makes each node log the deploy command when a different policy is active", function()
+        local path = require("luv").fs_realpath(c.dir) .. "/cinema.lua"
         local told = ("the profile's policy %s differs from the active version 2; to deploy it: "
-            .. "usher policy deploy %s"):format(c.dir .. "/cinema.lua", c.dir .. "/cinema.lua")
+            .. "usher policy deploy %s"):format(path, path)
         local function logged(i)
             process.wait_for("node " .. i .. " says so", 20, function()
                 local text = c.nodes[i].process:output()

@@ -45,7 +45,7 @@ describe("the Lua in Usher", function()
 
             cluster.write(c.dir .. "/probe.lua", probe
                 .. "return policy { price = function() error('probe: ' .. tostring(probe()) .. '.', 0) end }")
-            assert.equal(0, (usher(nil, "policy", "deploy", c.dir .. "/probe.lua", "--no-test")))
+            assert.equal(0, (usher(nil, "policy", "deploy", c.dir .. "/probe.lua", "--no-test", "--force")))
             local _, why = c:call(1, "book", "1", "ann", "A1")
             assert.truthy(why:find("probe: " .. expected .. ".", 1, true), why)
         end)

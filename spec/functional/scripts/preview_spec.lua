@@ -363,7 +363,7 @@ describe("a client script", function()
     it("shows a new debt, a repeated change, and an event's local start", function()
         c:must(1, "set-event", event, "--attributes", '{"start":"2099-01-01T20:00Z","zone":"Europe/Berlin"}')
         save [[local id = usher.orders { event = arg[1] }[1].id
-            for _ = 1, 9 do assert(usher.refund { id, 100, method = "cash" }) end]]
+            for i = 1, 9 do assert(usher.refund { id, 100, method = "card", reference = "r" .. i }) end]]
         assert.matches("has to pay 3.00 EUR\n  %.%.%.\n.* 9 times.*T21:00", run(0, "--review", "--yes"))
     end)
 

@@ -348,7 +348,7 @@ describe("webhooks", function()
                 = "default.webhooks.shop.url: ",
             [('webhooks = { shop = { url = %q, secret = %q, events = { "boked" } } }'):format(url, SECRET)]
                 = "did you mean `booked`?",
-            [('outgoing = { { url = %q, ca = "none.pem" } }'):format(url)] = "cannot read the CA file none.pem",
+            [('outgoing = { { url = %q, ca = "/none.pem" } }'):format(url)] = "cannot read the CA file /none.pem",
             [('outgoing = { "http://ann:b@localhost:%d" }'):format(shop.port)] = "default.outgoing",
         } do
             cluster.write(dir .. "/config.lua", ('return { default = { nodes = { "localhost:%d" }, %s } }'):format(
