@@ -38,6 +38,9 @@ local function describe_commits(release)
             return noted(old)
         end)
         finally(function() c:close() end)
+        -- The path stays as it is written only if the node starts in the profile's folder.
+        assert.equal(0, (process.run { "cp", "--parents", SCRIPT, c.dir }))
+        c.cwd = c.dir
         start(c)
         c:must(1, "book", "1", "ann", "A5")
         assert.equal("A1", noted(c))

@@ -10,9 +10,23 @@ local uv = require "luv"
 
 local release = releases.previous
 
+local NEEDS_YES, LOST_PRICE = "refuses where nobody can answer its question", "refuse a policy without `price`"
+local function with(option, shown, changelog)
+    return { shown = shown, upgraded = shown .. " " .. option, changelog = changelog }
+end
+
 --- The examples that a break has changed. Each has the text that the release shows, the text after the upgrade step,
 --- and the words in which the changelog names the break.
 local EXCEPTIONS = {
+    with("--yes", "$ usher forget --email ann@example.org", NEEDS_YES),
+    with("--yes", "$ usher forget ingrid --past", NEEDS_YES),
+    with("--yes", "$ usher purge", NEEDS_YES),
+    with("--yes", "$ usher apply-erasures @erasures.json", NEEDS_YES),
+    with("--yes", "@monday.csv --set event=hamlet-1 --save old", NEEDS_YES),
+    with("--yes", "--sum 62.50 --write", NEEDS_YES),
+    with("--yes", "--set missing=remove --write", NEEDS_YES),
+    with("--force", "$ usher policy deploy berths", LOST_PRICE),
+    with("--force", "$ usher policy deploy balances", LOST_PRICE),
     { shown = "usher run lua/scripts/import-cinema.lua", upgraded = "usher run --yes lua/scripts/import-cinema.lua",
         changelog = "Every unattended script that writes stops until it has a limit or `--yes`" },
 }

@@ -186,11 +186,13 @@ function Cluster:start(i, ...)
     local node = self.nodes[i]
     node.log = ("%s/node-%d.log"):format(self.dir, i - 1)
     local program = node.program or M.usher
-    local argv = { program, "node", "--id", tostring(i - 1), "--file", self.config, "--no-console", ... }
+    local config = self.config
+    if self.cwd then program, config = uv.fs_realpath(program), uv.fs_realpath(config) end
+    local argv = { program, "node", "--id", tostring(i - 1), "--file", config, "--no-console", ... }
     if self.files then
         argv = { "sh", "-c", ('ulimit -n %d; exec "$0" "$@"'):format(self.files), table.unpack(argv) }
     end
-    node.process = process.start(argv, { out = node.log, env = self.env and self.env(i) })
+    node.process = process.start(argv, { out = node.log, env = self.env and self.env(i), cwd = self.cwd })
     return node
 end
 

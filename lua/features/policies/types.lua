@@ -42,8 +42,8 @@ object("PolicyVersion", "The result of a deployment or a rollback.", {
     RESTORED, ORIGIN, COMMIT,
     { "already?", "boolean", "True if these files were already active." },
     WARNINGS,
-    { "errors?", "string[]", "In a dry run, those of the warnings for which `policy deploy` needs `--force`." },
     INDEX,
+    { "errors?", "string[]", "In a dry run, those of the warnings for which `policy deploy` needs `--force`." },
 })
 
 object("PolicyListEntry", "A stored policy version.", {
@@ -100,8 +100,6 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "first_failure?", "RehearsalExample", "The first request with such an error." },
     { "stopped?", "boolean", "True if `--quick` left out the requests after the fifth such error." },
     { "sample?", "RehearsalSample", "With `--quick`: the result of the sample purchases." },
-    { "mistakes?", "string[]", "The `errors` of a dry run of the deployment." },
-    { "refusal?", "string", "The error for which a deployment needs `--force`." },
     { "not_rebuilt", "integer", "The number of requests that could not be replayed: their state could not be rebuilt, "
         .. "the candidate plugin could not have been installed in it, "
         .. "or their result differs without the candidate too." },
@@ -125,6 +123,8 @@ object("Rehearsal", "How a candidate policy would have decided recent requests."
     { "holds_refused", "integer", "The number of those that would now be rejected." },
     { "warning?", "string", "A likely mistake that did not make a request fail." },
     { "lines_run?", "string[]", "With `--quick`: the lines of the policy and the plugins that ran, as `FILE:LINE`." },
+    { "mistakes?", "string[]", "The `errors` of a dry run of the deployment." },
+    { "refusal?", "string", "The error for which a deployment needs `--force`." },
 })
 
 object("RehearsalSample", "The first error in purchases of one seat with the candidate, or empty. A rejection counts "

@@ -16,7 +16,7 @@ return command { name = "seen", kind = "node", run = function() return seen end 
 describe("a cluster", function()
     local c, dir
     setup(function()
-        dir = cluster.directory()
+        dir = require("luv").fs_realpath(cluster.directory())
         for i = 1, 3 do files.write(("%s/%d.lua"):format(dir, i), SCRIPT:format(1)) end
         c = cluster.new { profile = 'scripts = { (env("SCRIPT", "lua/hooks/mirror.lua")) }',
             env = function(i) return { SCRIPT = ("%s/%d.lua"):format(dir, i) } end }

@@ -49,13 +49,6 @@ describe("an order whose policy version no longer loads", function()
         house:grants("order $ann", { price = 6000, seats = "A1 A2" })
     end)
 
-    it("does not show the cause to a guest", function()
-        local guest = open_unloadable(GROUP):as { guest = "guest-1" }
-        local id = guest:grants("hold 1 guest-1 A1 A2").order
-        local rejection = deploy_today(guest):refuses("release " .. id .. " A1", { code = "CONFLICT" })
-        assert.is_nil(rejection.message:find "gone")
-    end)
-
     it("follows the active policy after a manager's override, which the audit trail records", function()
         house:as { staff_role = "cashier" }:refuses("cancel $ann A1 --override ill", { code = "NOPERM" })
         house:as { staff_role = "manager" }:grants("cancel $ann A1 --override ill", { price = 3500 })

@@ -370,7 +370,7 @@ describe("random customers", function()
     local PARTY = [[
         return policy { late_confirm = true, price = function(_, ask, place)
             local students, heads = 0, 0
-            for _, one in ipairs(ask.seats) do
+            for _, one in ipairs(ask.all) do
                 heads = heads + one.count
                 if one.type == "student" then students = students + one.count end
             end

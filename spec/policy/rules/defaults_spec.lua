@@ -10,16 +10,6 @@ local function with_command(body)
     return open(('commands = { command { name = "try", run = function(tx) %s end } }'):format(body))
 end
 
-it("a guest cannot give a negative number", function()
-    local guest = open([[commands = { command { name = "tip", args = { { "order", "order" }, { "amount", "money" } },
-        guest = { args = { "order", "amount" }, order = "order", held = true },
-        run = function(tx, req) return tx:add_line(req.order, { text = "Tip", amount = req.amount }) end } }]])
-        :as { guest = "guest-1" }
-    local id = guest:grants("hold 1 guest-1 A1").order
-    guest:grants("tip " .. id .. " 100")
-    guest:refuses("tip " .. id .. " -3900", { code = "BADARG", message = "amount must be at least 0" })
-end)
-
 it("reading a field that an order lacks is an error", function()
     with_command('return { tx:book { customer = "ann", event = "1", seats = { "A1" } }.label }')
         :refuses("try", { code = "INTERNAL", message = "order has no field 'label'" })

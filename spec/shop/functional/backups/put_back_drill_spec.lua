@@ -198,7 +198,7 @@ describe("three nodes that were put back from an image while buyers paid", funct
         c:kill(at)
         shell "rm -r default archive"
         at = 1
-        restore("--offsite " .. store.url)
+        restore("--yes --offsite " .. store.url)
         process.wait_for("carry-over", 30, function() return c:json(1, "carry-over") end)
         assert_doctor_names_all()
         local decisions, is_refunded = {}, {}

@@ -257,7 +257,7 @@ describe("reports from bills", function()
         c:must(1, "cancel", book("play-2", "A2"))
         for _, corrected in ipairs { 2, 0 } do
             local status, out, err = c:run("run", "lua/scripts/correct-tax.lua", "play", "VAT", "0", "25",
-                "--reason", "forgotten")
+                "--yes", "--reason", "forgotten")
             assert.same({ 0, corrected .. " of 2 orders were corrected\n" }, { status, out }, err)
         end
         assert.same({ "tax 460 2300", "untaxed 0 0" }, lines("kind tax gross", report("tax", "--production", "play")))
