@@ -16,7 +16,7 @@ describe("a question", function()
         local types = {}
         for i, question in ipairs(asked.questions or asked) do types[i] = question.type end
         assert.same({ "text", "amount", "checkbox", "choice" }, types)
-        assert.error_matches(function() questions '{ "d", { "x" }, choices = { "y" } }' end, "given twice")
+        assert.error_matches(function() questions '{ "d", { "x" }, choices = { "y" } }' end, "unknown key 'choices'")
     end)
 end)
 
