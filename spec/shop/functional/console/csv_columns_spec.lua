@@ -51,7 +51,7 @@ describe("the command line", function()
         assert.equal(header("order " .. c:must(1, "hold", "2", "bob", "A2").order),
             header("order " .. c:must(1, "book", "2", "cy", "A3").order))
         assert.equal(header "block 2 A4 --reason broken", header "unblock 2 A4")
-        assert.equal(header "set k 1", header "set k")
+        assert.equal(header "set k 1", header "set k --yes")
     end)
 
     it("prints times as dates, except in JSON", function()

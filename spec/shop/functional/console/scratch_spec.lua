@@ -77,13 +77,13 @@ describe("a scratch copy", function()
     it("lists the events that were added, changed or removed", function()
         for _, id in ipairs { "gone", "renamed" } do must("add-event", id, "A 1-2") end
         finally(function()
-            for _, id in ipairs { "gone", "renamed" } do must("remove-event", id) end
+            for _, id in ipairs { "gone", "renamed" } do must("remove-event", id, "--yes") end
         end)
         local out = scratch [[
             add-event new "A 1-3"
             add-event brief "A 1-3"
-            remove-event brief
-            remove-event gone
+            remove-event brief --yes
+            remove-event gone --yes
             set-event renamed --attributes '{"title":"Lear"}'
             block gala A1
             changes]]
@@ -94,7 +94,7 @@ describe("a scratch copy", function()
 
     it("lists the definitions, shows their source and removes them", function()
         must("plugin", "install", "blocklist", "--yes", "--no-test")
-        finally(function() must("plugin", "remove", "blocklist", "--purge") end)
+        finally(function() must("plugin", "remove", "blocklist", "--purge", "--yes") end)
         deploy [[
 local rules = require "usher.rules"
 

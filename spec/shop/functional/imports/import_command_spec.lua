@@ -32,7 +32,7 @@ describe("import", function()
     --- Runs the command line on a file with these contents, and checks its exit status. Returns what it printed.
     local function import(expected, kind, contents, ...)
         cluster.write(c.dir .. "/input", contents)
-        local status, out, err = c:run("-w", "table", "import", kind, "@" .. c.dir .. "/input", ...)
+        local status, out, err = c:run("-w", "table", "import", kind, "@" .. c.dir .. "/input", "--yes", ...)
         assert.equal(expected, status, out .. err)
         return out .. err
     end

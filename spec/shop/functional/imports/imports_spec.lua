@@ -18,7 +18,7 @@ describe("an import", function()
     --- Runs a script on a file with these contents, and checks its exit status. Returns what it printed.
     local function run(expected, script, contents, ...)
         cluster.write(c.dir .. "/input", contents)
-        local status, out, err = c:run("run", "lua/scripts/" .. script, "@" .. c.dir .. "/input", ...)
+        local status, out, err = c:run("run", "--yes", "lua/scripts/" .. script, "@" .. c.dir .. "/input", ...)
         assert.equal(expected, status, out .. err)
         return out .. err
     end

@@ -23,7 +23,7 @@ for _, name in ipairs { "Exim", "Postfix" } do
             cluster.write(c.dir .. "/send.lua", ([[local sent, message, code = mail { to = %q, from = %q,
                 subject = "Hello", text = "Hello" } print(sent and "sent" or code, message)]])
                 :format(address, sender or "tickets@venue.example"))
-            local _, out, err = c:run("run", c.dir .. "/send.lua")
+            local _, out, err = c:run("run", "--yes", c.dir .. "/send.lua")
             return out:match "^%w+", out .. err
         end
 

@@ -48,7 +48,7 @@ describe("the image", function()
         assert.is_true(shows_theatre())
         assert.equal(401, (web:get(1, "/x/mail/box")))
         assert.equal(200, (web:get(1, "/x/mail/box", "-u", "admin:" .. child:output():match "password (%x+)")))
-        assert.equal(0, run("start", "drain", "--file", "demo.lua"))
+        assert.equal(0, run("start", "drain", "--yes", "--file", "demo.lua"))
         assert.equal(1, run "health")
     end)
 

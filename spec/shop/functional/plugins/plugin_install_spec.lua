@@ -76,7 +76,8 @@ describe("a plugin on a cluster", function()
 
     it("shows the warnings of `plugin check` before it is installed", function()
         local dir = folder("clock", 'return plugin { name = "clock", hooks = { take = function() os.time() end } }')
-        has(select(2, run("plugin", "install", dir, "--no-test", "--dry-run")), "plugin.lua:1: there is no global 'os'")
+        has(select(2, run("plugin", "install", dir, "--no-test", "--force", "--dry-run")),
+            "plugin.lua:1: there is no global 'os'")
     end)
 
     it("shows each permission once when it is installed", function()
@@ -178,7 +179,7 @@ describe("a plugin on a cluster", function()
         end
         run("plugin", "install", folder("faulty",
             "return plugin { name = 'faulty', hooks = { booked = function() while true do end end } }"), "--yes",
-            "--no-test")
+            "--no-test", "--force")
         assert.matches("^INTERNAL .*plugin faulty", select(2, c:call(2, "book", "1", "ann", "A1")))
         process.wait_for("doctor names the plugin", 20, reported)
         run("plugin", "disable", "faulty")

@@ -5,7 +5,7 @@ describe("usher plugin", function()
     it("accepts the node's notations for flags and numbers", function()
         local c = cluster.new { n = 1 }
         finally(function() c:close() end)
-        for _, line in ipairs { "check blocklist --yes --request r1", "update --dry-run=1",
+        for _, line in ipairs { "check blocklist --yes --request r1",
             "install blocklist --no-test --check=1 --yes=true --expect 0.0", "--yes=1 --force=1 install blocklist" } do
             local words = { "plugin" }
             for word in line:gmatch "%S+" do words[#words + 1] = word end

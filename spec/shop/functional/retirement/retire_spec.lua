@@ -105,7 +105,7 @@ describe("retiring a season", function()
 
     it("says what it will do, and needs a confirmation", function()
         assert.same({ 1, "OK" }, { preview[1], preview.left })
-        assert.matches("10 orders.*1  a refund is owed.*DENIED", preview[3])
+        assert.matches("10 orders.*1  a refund is owed.*CONFLICT nothing was done.*%-%-yes", preview[3])
         assert.equal(2, (c:run("retire", file .. "2", "--before", "2099-01-01", "--yes")))
         assert.equal(1, (c:run("retire", c.dir .. "/config.lua", "--before", "2091-01-01", "--yes")))
     end)

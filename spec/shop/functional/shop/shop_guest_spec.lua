@@ -320,9 +320,9 @@ describe("a guest", function()
         end)
 
         it("stays counted on one waiting list after leaving another", function()
-            c:must(1, "add-event", "full", '[{"row":"A","seats":60}]')
+            c:must(1, "add-event", "full", '[{"row":"A","seats":240}]')
             c:must(1, "add-event", "too", "full")
-            for _, event in ipairs { "full", "too" } do c:must(1, "block", event, "A1..A60") end
+            for _, event in ipairs { "full", "too" } do c:must(1, "block", event, "A1..A240") end
             for _ = 1, 4 do
                 local ann = guest()
                 assert.equal(200, (ann.post("wait", { event = "full", count = 49 })))

@@ -7,8 +7,8 @@ local plugin_cluster = require "spec.support.plugin_cluster"
 local KIB = 1024
 local POLICY = [[local questions = {}
 for i = 1, 15 do
-    table.insert(questions, { "order" .. i, "text", label = "Text", max = 2000 })
-    table.insert(questions, { "ticket" .. i, "text", label = "Text", max = 2000, per = "ticket" })
+    table.insert(questions, { "order" .. i, "string", label = "Text", max = 2000 })
+    table.insert(questions, { "ticket" .. i, "string", label = "Text", max = 2000, per = "ticket" })
 end
 return policy { questions = questions }]]
 

@@ -80,7 +80,7 @@ describe("a large event", function()
         end,
     } do
         it("is removed and restored with one command each in " .. way, function()
-            local removal = run("remove-event", "final", "--cancel-orders")
+            local removal = run("remove-event", "final", "--cancel-orders", "--yes")
             assert.same({ true, ORDERS, -ORDERS * SEATS * PRICE },
                 { removal.removed, removal.cancelled, removal.settlement.sold, removal.next })
             local undo = run("restore-event", "final")

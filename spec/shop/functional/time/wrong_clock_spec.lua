@@ -139,12 +139,16 @@ describe("a node that was started with its clock a year ahead", function()
         local function stored()
             local all = {}
             for _, key in ipairs(c:must(1, "all-keys").keys) do
-                all[key] = not key:find '^"\\1job' or nil -- A job's keys change whenever it runs.
+                -- A job's keys change whenever it runs. Of the guests' records, only the clocks of the unpaid seats
+                -- are still needed at the right time.
+                local is_passing = key:find '^"\\1job' or key:find '^"\\1guests/' and not key:find "clock seat A[12]"
+                all[key] = not is_passing or nil
             end
             for _, row in ipairs(c:must(1, "orders", "--event", "1")) do all[row.order] = true end
             return all
         end
         local before = stored()
+        assert.matches("clock seat A1", table.concat(c:must(1, "all-keys").keys))
 
         restart(c, 800 * DAY)
         for minute = 1, 5 do -- Sweeps take several steps.

@@ -5,6 +5,7 @@ local files = require "spec.support.files"
 local json = require "cjson"
 local process = require "spec.support.process"
 local theatre = require "spec.shop.page.support.theatre"
+local uv = require "luv"
 
 local BUYER = "Łódź Ğşő Ωμέγας Жїў Հայ ქარ (\\) <b>"
 local PLUGIN = [[
@@ -55,7 +56,8 @@ describe("the venue's design", function()
     local function picture() return select(2, web:get(1, "/shop/settings")).picture end
 
     setup(function()
-        c = theatre.open { n = 1, mail = true, web = 'url = "https://tickets.example", files = "lua/shop/demo"',
+        c = theatre.open { n = 1, mail = true,
+            web = ('url = "https://tickets.example", files = %q'):format(uv.fs_realpath "lua/shop/demo"),
             policy = "return policy { codes = {}, price = function() return 1650 end }" }
         web = curl.new(c.web)
         logo = "data:image/png;base64," .. output_of { "base64", "-w0", "lua/shop/demo/tempest.png" }

@@ -49,7 +49,7 @@ describe("a waiting room", function()
         cluster.write(c.dir .. "/join.lua", ([[for i = 2, %d do
             while not usher.join { "1", "c" .. i } do sleep(0.1) end
         end]]):format(VISITORS))
-        assert.equal(0, (c:run("run", c.dir .. "/join.lua")))
+        assert.equal(0, (c:run("run", "--yes", c.dir .. "/join.lua")))
     end)
 
     it("serves one cacheable document from any node, without a cookie or a log entry", function()
