@@ -1,7 +1,8 @@
 --- The core's rejections point to the shop's commands, through `hint` in engine/order_features.lua.
 local test = require "usher.test"
 
-local POLICY = [[return policy { price = function() return 1000 end, questions = { { "note", "string", label = "Note" } },
+local POLICY = [[return policy { price = function() return 1000 end,
+    questions = { { "note", "string", label = "Note" } },
     commands = { command { name = "lock", summary = "Lock", args = { { "order", "order" } }, run = function(tx, req)
         tx:set_order_field(req.order, "payment_lock", { expires_at = tx.now + 60000 })
         return {}
