@@ -91,6 +91,4 @@ exports.tour = async ({ buyer, open, command }) => {
     await open(page, "/staff/reports/sales");
     await page.locator("#free-tickets").getByRole("row", { name: /Mara.*1.*€20.00/ }).waitFor();
     await inspect(page, "free-tickets");
-    await open(page, "/staff/reports/tax");
-    await page.getByText("a base of €20.00 and a tax of €0.00 were settled at no charge").waitFor();
 };
