@@ -16,7 +16,7 @@ local PROVIDER = [[
 return plugin(require("usher.payments").definition {
     name = "acme", label = "Card",
     settings = { mood = { "string", default = "fine", help = "how the provider behaves" } },
-    ttl = function(ctx) return assert(ctx.settings.mood ~= "buggy", "oops") and 600000 end,
+    ttl = function(ctx) return assert(ctx.settings.mood ~= "buggy", "oops") and "10m" end,
     ping = function(ctx) assert(ctx.settings.mood ~= "down" and ctx.settings.mood ~= "deaf", "no route to host") end,
     start = function(ctx, attempt)
         ctx.sleep = function() end -- The retries need not wait for this provider.
