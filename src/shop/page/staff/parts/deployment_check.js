@@ -13,7 +13,8 @@ const t = useWords(words);
 export async function passesRehearsal(kind, source, set) {
     const report = await runCommand(`usher:${kind}`, { verb: "rehearse", words: [source], set, quick: true })
         .catch(() => ({}));
-    const error = report.refusal;
+    // A sample that fails at a made-up event is only advice, which this page shows nowhere else.
+    const error = report.refusal ?? (report.sample?.failed && report.sample.message);
     if (!error) return true;
     const text = h("div", { class: "stack" }, h("p", null, t("fails")), h("p", { class: "note bad", lang: "en" }, error));
     return confirmDialog(t("question"), t("force"), { text, danger: true });
