@@ -6,7 +6,7 @@ const { inspect } = require("../../support/inspect.js");
 const { go } = require("../../support/menu.js");
 
 const RULE = `local rules = require "usher.rules"
-return policy { name = "family",
+return policy { name = "family", price = rules.price_zones { default = 3000 },
     rules = { rules.max_per_customer(2) } }`;
 
 exports.deploys = async (tools) => {
@@ -46,7 +46,8 @@ exports.deploys = async (tools) => {
     await warning.getByRole("button", { name: "Cancel" }).click();
     assert.equal((await command("policies"))[0].name, "family");
 
-    await field.fill("return policy { rules = { function(tx) return not tx.user.guest or error 'no guests' end } }");
+    await field.fill(`return policy { price = function() return 3000 end,
+        rules = { function(tx) return not tx.user.guest or error 'no guests' end } }`);
     await page.getByRole("button", { name: "Deploy" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
     await warning.getByText(/no guests/).waitFor({ timeout: 60000 });
