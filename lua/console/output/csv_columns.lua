@@ -27,7 +27,7 @@ local WAIT_NAMES = "event customer count place since category tickets"
 local ORDERS, EVENTS = layout(ORDER_NAMES .. LATER_ORDER_NAMES .. " items"), layout(EVENT_NAMES, "counts")
 local ORDER = layout(ORDER_NAMES .. " index already" .. LATER_ORDER_NAMES .. " codes_applied codes_ignored items")
 local EVENT = layout(EVENT_NAMES .. " index notes", "counts")
-local POLICY_VERSION = layout("version already author before index restored sha256 time warnings origin commit",
+local POLICY_VERSION = layout("version already author before index restored sha256 time warnings origin commit errors",
     "index")
 local PLUGIN_CHANGE = layout("name version revision enabled before already removed purged data_left permissions adds"
     .. " sha256 index grants origin commit changes", "index")

@@ -7,6 +7,6 @@ return {
             .. "other_price other_hold price_before sales sales_refused other_refusal policy_failed new_failures "
             .. "first_failure stopped sample not_rebuilt nodes_missing from_index to_index from_time to_time rules "
             .. "examples elapsed_ms serving sample_sold migration unaffected other_ledger other_data other_jobs "
-            .. "other_messages holds holds_refused warning lines_run" },
+            .. "other_messages holds holds_refused warning lines_run mistakes refusal" },
     },
 }

@@ -80,7 +80,7 @@ describe("a wrapped command", function()
         end
         return policy { wrappers = { count = { run = mark "run", again = mark "again" } }, commands = { command {
             name = "count", again = function(tx) return { n = tx:get "n" } end,
-            run = function(tx) tx:set("n", (tx:get "n" or 0) + 1) return { n = tx:get "n" } end } } }]])
+            run = function(tx) tx:set("n", (tx:get "n" or 0) + 1) return { n = tx:get "n" } end } } }]], "--force")
         for _, mark in ipairs { "run", "again" } do
             local response = c:must(1, "count", "--request", "c")
             assert.same({ 1, mark }, { response.n, response.mark })

@@ -3,7 +3,7 @@ local json = require "cjson"
 local test = require "usher.test"
 
 local function source(parts, name)
-    return ('return plugin { name = %q, usher = "0.4", %s }'):format(name or "club", parts)
+    return ('return plugin { name = %q, %s }'):format(name or "club", parts)
 end
 
 local function view(body, more)
@@ -57,12 +57,12 @@ describe("a plugin", function()
             assert.is_nil(house:plugin_data("club", "seen"))
         end)
 
-        it("has pickers if it declares version 0.5", function()
-            local function install(fields, version)
-                house:install(([[return plugin { name = "club", usher = "%s", commands = { command { name = "show",
+        it("has pickers", function()
+            local function install(fields)
+                house:install(([[return plugin { name = "club", commands = { command { name = "show",
                     view = { place = "menu", title = "Club" },
                     run = function() return { { "form", button = "Go", fields = { %s } } } end } } }]])
-                    :format(version or "0.5", fields))
+                    :format(fields))
             end
             install '{ "dates", "event", many = true, default = { "1" } }, { "p", "prices", of = "dates" }'
             assert.same({ { name = "dates", type = "event", label = "dates", many = true, default = { "1" },
@@ -78,8 +78,6 @@ describe("a plugin", function()
                 install(fields)
                 house:refuses("show", { code = "INTERNAL", message = message })
             end
-            install('{ "a", "production" }', "0.4")
-            house:refuses("show", { code = "INTERNAL", message = "needs the line usher" })
         end)
 
         it("shows a default that is beyond its field's limits", function()
@@ -109,7 +107,6 @@ describe("a plugin", function()
             house:install(view 'return nil, "no such season", "NOTFOUND"')
             house:refuses("show", { code = "NOTFOUND" })
             refused(view "":gsub('"menu"', '"door"'), "place must be")
-            refused(view "":gsub('usher = "0.4",', ""), "needs the line usher")
         end)
 
         it("such as blocklist pages through its data", function()
