@@ -5,7 +5,8 @@ local files = require "spec.support.files"
 local process = require "spec.support.process"
 local terminal = require "spec.support.terminal"
 
-local CLOSED = [[return policy { rules = { rule { name = "closed", on = "always", check = function(_, ask)
+local CLOSED = [[return policy { price = function() return 2500 end,
+    rules = { rule { name = "closed", on = "always", check = function(_, ask)
     if ask.seats[1].label:sub(1, 1) ~= "%s" then return true end
     return nil, { message = "the row is closed" }
 end } } }]]
