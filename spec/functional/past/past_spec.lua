@@ -78,8 +78,12 @@ end
 
 --- Afterward only the archive has the entries so far.
 local function empty_the_window()
-    if c.archive then archives.wait_archived(c, 1, send("status").applied) end
+    local function wait_archived()
+        if c.archive then archives.wait_archived(c, 1, send("status").applied) end
+    end
+    wait_archived()
     send "purge"
+    wait_archived() -- The entries of the purge itself have left the window too.
 end
 
 describe("the past, with an archive,", function()

@@ -99,7 +99,7 @@ describe("a new folder", function()
                     run = function(_, req) return { own = req.words[1] } end }
             end
             return policy { commands = { own "script", own "plugin" } }]])
-        run(0, "policy", "deploy", c.dir .. "/own.lua", "--no-test")
+        run(0, "policy", "deploy", c.dir .. "/own.lua", "--no-test", "--force")
         for _, name in ipairs { "script", "plugin" } do
             local dir = c.dir .. "/own-" .. name
             assert.matches('"own":"new"', run(0, name, "new", dir, "-w", "json"))

@@ -114,8 +114,8 @@ describe("charges", function()
 
     it("are an error of a deployment if a discount follows an included tax", function()
         local function errors(is_tax)
-            return house(CHARGES):grants { "deploy-policy", ([[return policy { charges = {
-                { text = "VAT", percent = 20, included = true, tax = %s },
+            return house(CHARGES):grants { "deploy-policy", ([[return policy { price = function() return 1000 end,
+                charges = { { text = "VAT", percent = 20, included = true, tax = %s },
                 { text = "Member", percent = -50 } } }]]):format(is_tax), "--dry-run" }.errors
         end
         assert.matches("the discount 'Member' does not lower 'VAT'", errors(nil)[1])
