@@ -41,12 +41,12 @@ describe("a new recovery key", function()
         c:start(3)
         process.wait_for("the reason", 30, function()
             local is_up, _, body = pcall(web.get, web, 3, "/readyz")
-            return is_up and json.encode(body):find "cannot run a plugin"
+            return is_up and json.encode(body):find "cannot run a policy or plugin"
         end)
         for i = 1, 2 do wait_for_ready(i, 200) end
         process.wait_for("`health` to spare the two others", 30, function()
             local health = c:must(3, "health")
-            assert.matches("cannot run a plugin", health.why)
+            assert.matches("cannot run a policy or plugin", health.why)
             return table.concat(health.may_stop) == c.nodes[3].address, json.encode(health)
         end)
     end)
