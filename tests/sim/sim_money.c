@@ -187,7 +187,7 @@ static void request_order_change(struct cashier *c)
         break;
     case 2:
     case 3: /* Without a reference, only the request ID keeps a retry from refunding twice. */
-        open_request(c, MONEY_REFUND, "give-back %s %u m%u", id, amount, number)->amount =
+        open_request(c, MONEY_REFUND, "refund %s %u --method m%u", id, amount, number)->amount =
             -(int64_t)amount;
         break;
     case 4:

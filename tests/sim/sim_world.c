@@ -123,7 +123,7 @@ static void on_accept(void *arg, struct env_stream *stream)
     }
 }
 
-/* The voucher, the ruleset and the command are for the cashiers (sim_money.h). */
+/* The voucher and the ruleset are for the cashiers (sim_money.h). */
 static const char policy_text[] =
     "local rules = require 'usher.rules'\n"
     "return policy { name = 'simulator', hold_ttl = '10m', hold_max = '2h',\n"
@@ -133,11 +133,6 @@ static const char policy_text[] =
     "        price = function(_, _, place) return place.label < 'C' and 1001 or 1500 end,\n"
     "        charges = { { text = 'Order fee', price = 199, per = 'order' },\n"
     "            { text = 'Ticket fee', price = 55, per = 'ticket', refundable = false } } } },\n"
-    "    commands = { command { name = 'give-back', summary = 'Refund any amount',\n"
-    "        args = { { 'id', 'string' }, { 'amount', 'int' }, { 'method', 'string' } },\n"
-    "        run = function(tx, req)\n"
-    "            return tx:refund(req.id, { amount = req.amount, method = req.method }) or true\n"
-    "        end } },\n"
     "    hooks = { take = function(tx, order)\n"
     "        if order.customer == 'mseason' then return end\n"
     "        local options = { delay = tx:random(0, 1) * tx:random(2000) .. 'ms' }\n"
