@@ -26,7 +26,8 @@ function Sales:next_request(previous, customer)
     local n = previous and previous.booking
     local request
     if not customer and self.orders[n] and n % 3 == 0 then
-        request = { refund = n, "refund", self.orders[n], 100, "--reference", "back" .. n, "--request", "back" .. n }
+        request = { refund = n, "refund", self.orders[n], 100, "--method", "card", "--reference", "back" .. n,
+            "--request", "back" .. n }
     else
         n = self.count + 1
         assert(n <= M.SEATS, "the event is sold out")

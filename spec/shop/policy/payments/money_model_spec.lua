@@ -67,7 +67,8 @@ local function random_command(model)
         "set-seats " .. order .. " " .. some_seats(), ("swap %s %s %s %s"):format(order, seat, other, other_seat),
         "give " .. order .. " " .. pick { "ann", "di" }, "reissue " .. order, "admit " .. order,
         "pay " .. order .. maybe(math.random(1500) .. maybe "--overpay") .. " --method cash",
-        "refund " .. order .. maybe(math.random(1500) .. maybe "--owed"),
+        "refund " .. order .. maybe(math.random(1500) .. maybe "--owed")
+            .. maybe("--method card --reference r" .. math.random(1000000)),
         "start-payment " .. order .. maybe(other) .. " --provider bank --ttl " .. pick { "2m", "20m" },
         ("settle %s %d EUR"):format(attempt.payment, attempt.amount + (math.random(6) == 1 and 1 or 0)),
         "expire-payment " .. attempt.payment, "wait " .. buyer .. " 2", "forget " .. pick { "di", "cy" },

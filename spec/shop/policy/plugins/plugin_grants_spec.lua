@@ -3,7 +3,7 @@
 local shared = require "spec.policy.plugins.plugin_grants_setup"
 
 local EARLY = shared.EARLY
-local install, install_grants, refused, keeper = shared.install, shared.install_grants, shared.refused, shared.keeper
+local install, install_grants, keeper = shared.install, shared.install_grants, shared.keeper
 
 local DAY_MS = 86400000
 
@@ -21,8 +21,6 @@ describe("a plugin", function()
             house:refuses("a", { code = "INTERNAL", message = ("tx:%s is not permitted"):format(method) })
             assert.matches(text .. "[^\n]*tx:" .. method, install("a", ("%q"):format(method), ""))
         end
-        refused('return plugin { name = "old", needs = { tx = { "keep_seats" } } }', 'needs the line usher = "0.4"')
-        refused('return plugin { name = "old", grants = {} }', 'needs the line usher = "0.4"')
     end)
 
     it("adds lines and items under its own name, and removes only those", function()

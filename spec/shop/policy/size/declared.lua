@@ -28,6 +28,7 @@ return {
         ["change-hall"] = "atomic: a worker thread finds the seats, and the budget grows with the event",
         ["complete-order"] = "bounded: it lists 1,000 orders",
         ["event-totals"] = "paged: a node counts each order once, and again only after a change",
+        forget = "stepped: it searches within its budget, and leaves the rest to timed work",
         ["forget-email"] = IN_STEPS,
         ["GET /x/invoices/month/:file"] = "paged: it searches the documents, and streams those of the month",
         ["invoice-search"] = "bounded: it examines only the latest documents",
