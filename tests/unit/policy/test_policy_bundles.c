@@ -2,6 +2,23 @@
 /* Tests loading bundles, the commands that they define, and deploying them with tx:policy_put. */
 #include "base/mem.h"
 #include "policy_fixture.h"
+#include "store/older_code.h"
+
+/* A new store is at feature level 1, where `deploy-policy` is rejected. */
+static void open_for_deployments(struct play *p)
+{
+    static const char level[4] = { LEVEL_ONE_LANGUAGE };
+    struct error e = { 0 };
+    struct effect f = { .kind = EFFECT_RECORD_SET,
+                        .id = span_of(FEATURE_RECORD),
+                        .text = span_make(level, sizeof level) };
+    play_open(p);
+    play_begin(p);
+    store_tx_begin(p->store);
+    assert_int_equal(store_do(p->store, &f, &e), 0);
+    store_tx_end(p->store);
+    play_end(p);
+}
 
 /* Each module of a bundle is loaded once, and errors are reported with their file and line. */
 static void test_loading_bundles(void **state)
@@ -153,19 +170,30 @@ static void test_policy_put_keeps_rulesets(void **state)
 {
     (void)state;
     static const char with[] = "policy return policy { rulesets = { mat = {} } }";
-    PLAY({ with, "" }, { "add-event 1 [{'row':'A','seats':2}] --rules mat", "{'ruleset':'mat'}" },
-         { "event 1", "{'ruleset':'mat'}" }, { "o = book 1 ann A1", "{}" },
-         { "deploy-policy `return policy { rulesets = { eve = {} } }`",
-           "!CONFLICT event 1 uses the ruleset 'mat', which this policy does not define" },
-         { "deploy-policy `return policy{}`", "!CONFLICT set-event 1 --rules" },
-         { "deploy-policy `return policy { name = 'x', rulesets = { mat = {} } }`",
-           "{'version':1}" },
-         { "explain $o", "{'current_rules':[{'event':'1','ruleset':'mat','rules':[]}]}" },
-         { "policy return policy{}", "" },
-         { "explain $o", "{'current_rules':[{'event':'1','ruleset':'mat','missing':true}]}" },
-         { with, "" }, { "set-event 1 --rules ``", "{'ruleset':null}" },
-         { "explain $o", "{'current_rules':[{'event':'1','ruleset':null,'rules':[]}]}" },
-         { "deploy-policy `return policy{}`", "{'version':2}" });
+    const struct play_step steps[] = {
+        { with, "" },
+        { "add-event 1 [{'row':'A','seats':2}] --rules mat", "{'ruleset':'mat'}" },
+        { "event 1", "{'ruleset':'mat'}" },
+        { "o = book 1 ann A1", "{}" },
+        { "deploy-policy `return policy { rulesets = { eve = {} } }`",
+          "!CONFLICT event 1 uses the ruleset 'mat', which this policy does not define" },
+        { "deploy-policy `return policy{}`", "!CONFLICT set-event 1 --rules" },
+        { "deploy-policy `return policy { name = 'x', rulesets = { mat = {} } }`",
+          "{'version':1}" },
+        { "explain $o", "{'current_rules':[{'event':'1','ruleset':'mat','rules':[]}]}" },
+        { "policy return policy{}", "" },
+        { "explain $o", "{'current_rules':[{'event':'1','ruleset':'mat','missing':true}]}" },
+        { with, "" },
+        { "set-event 1 --rules ``", "{'ruleset':null}" },
+        { "explain $o", "{'current_rules':[{'event':'1','ruleset':null,'rules':[]}]}" },
+        { "deploy-policy `return policy{}`", "{'version':2}" },
+    };
+    struct play p;
+    open_for_deployments(&p);
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        play(&p, steps[i].line, steps[i].want);
+    }
+    play_close(&p);
 }
 
 /* Repeats an earlier successful request `line`, and checks the rebuilt response. */
@@ -182,7 +210,7 @@ static void test_repeated_deploy_reports_own_version(void **state)
     static const char one[] = "deploy-policy `return policy { name = 'one' }` --author ann";
     static const char two[] = "deploy-policy `return policy { name = 'two' }` --author bob";
     struct play p;
-    play_open(&p);
+    open_for_deployments(&p);
     play(&p, one, "{'version':1}");
     play(&p, two, "{'version':2}");
     again(&p, one, "{'version':1,'author':'test'}");
@@ -225,7 +253,7 @@ static void test_rollback_steps(void **state)
 {
     (void)state;
     struct play p;
-    play_open(&p);
+    open_for_deployments(&p);
     deploy_all(&p, "dabac"); /* This creates versions 1 to 5. */
     play(&p, "rollback-policy", "{'version':6,'restored':4,'before':5}");
     play(&p, "rollback-policy", "{'version':7,'restored':3}");
@@ -253,7 +281,7 @@ static void test_rollback_of_older_data(void **state)
 {
     (void)state;
     struct play p;
-    play_open(&p);
+    open_for_deployments(&p);
     deploy_all(&p, "dabac");
     play(&p, "rollback-policy 4", "{'version':6}");
     forget_history(&p);
@@ -261,7 +289,7 @@ static void test_rollback_of_older_data(void **state)
     /* Version 4 counts as a rollback to version 2. */
     play(&p, "rollback-policy", "{'version':7,'restored':1}");
     play_close(&p);
-    play_open(&p);
+    open_for_deployments(&p);
     deploy_all(&p, "dabc");
     play(&p, "rollback-policy 3", "{'version':5}");
     forget_history(&p);

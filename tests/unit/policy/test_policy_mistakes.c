@@ -244,7 +244,9 @@ static void test_policy_cannot_create_secrets(void **state)
 {
     (void)state;
     PLAY(VENUE, { DO("", "return { s = require('engine.codecs').crypto.secret('a', 'b') }"), "" },
-         { "t 1", "!INTERNAL attempt to call a nil value (field 'secret')" },
+         { "t 1", "!INTERNAL module 'engine.codecs' not found" },
+         { DO("", "return { s = require('usher.crypto').secret('a', 'b') }"), "" },
+         { "t 1", "!INTERNAL secret" },
          { DO("", "return { s = require('usher.crypto').base64 'a' }"), "" },
          { "t 1", "{'s':'YQ=='}" });
 }
