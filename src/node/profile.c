@@ -264,7 +264,8 @@ int profile_check_problems(const struct config *config, struct error *e)
     }
     struct json_scan scan;
     json_scan_init(&scan, list);
-    const bool has_text = json_next(&scan) == JSON_LIST && json_next(&scan) == JSON_STRING;
+    const bool is_list = json_next(&scan) == JSON_LIST;
+    const bool has_text = is_list && json_next(&scan) == JSON_STRING;
     const struct span first = has_text ? scan.text : list;
     (void)error_set(e, ERR_BADARG, "%s: %.*s", config->file, (int)first.len, first.data);
     json_scan_free(&scan);

@@ -55,7 +55,7 @@ function M.parse(cell)
 end
 
 --- Returns whether a heading has one of the words in a list, also as the start or the end of a compound word.
----@param heading Heading
+---@param heading Heading|{ words: string[] }
 ---@param list? string
 ---@return boolean
 function M.mentions(heading, list)
@@ -126,7 +126,7 @@ function M.names_other(heading, field)
     for _, word in ipairs(heading.words) do
         local rest = word:gsub("status$", "") -- Of a compound word.
         local is_plain = rest == "" or PARTICLES[word] or word:find "^%d+$" or M.ranks[field.headings][word]
-        if not (is_plain or M.mentions({ words = { rest } } --[[@as Heading]], own)) then return true end
+        if not (is_plain or M.mentions({ words = { rest } }, own)) then return true end
     end
     return false
 end

@@ -334,9 +334,9 @@ end
 function M.misspelling(tx, id, list, chart_id)
     if has_own_prices(tx) then return nil end
     for i, entry in ipairs { list, table.unpack(list.types) } do
-        local defaulted = {}
+        local ticket_type, defaulted = i > 1 and list.types[i - 1].type or nil, {}
         for _, category in ipairs(tx:chart(chart_id).categories) do
-            if not entry.prices[category] and M.ticket_price(list, category, i > 1 and entry.type or nil) then
+            if not entry.prices[category] and M.ticket_price(list, category, ticket_type) then
                 defaulted[#defaulted + 1] = category
             end
         end
