@@ -107,13 +107,22 @@ static void test_first_write_follows_the_first_policy(void **state)
 {
     (void)state;
     struct buf bundle = BUF_INIT;
-    struct ask asks[3];
+    struct ask asks[3] = { 0 };
     policy_bundle_begin(&bundle);
     policy_bundle_add(&bundle, span_of("policy.lua"),
                       span_of("return policy { rulesets = { paid = {} } }"));
     struct world *w = found_with_policy(4, buf_span(&bundle));
     for (int i = 0; i < 3; i++) { /* One of them waits at the first leader. */
-        ask(&asks[i], &w->nodes[i], "add-event %d [{\"row\":\"A\",\"seats\":1}] --rules paid", i);
+        for (int tries = 0; tries < 5000;
+             tries++) { /* A node rejects it until it is bootstrapped. */
+            ask_free(&asks[i]);
+            ask(&asks[i], &w->nodes[i], "add-event %d [{\"row\":\"A\",\"seats\":1}] --rules paid",
+                i);
+            sim_run(w->sim, 1);
+            if (asks[i].answers == 0 || asks[i].code != ERR_NOTREADY) {
+                break;
+            }
+        }
     }
     for (int i = 0; i < 3; i++) {
         ask_wait(&asks[i]);
