@@ -1,6 +1,14 @@
 --- Arranges commands for `help all` and the command reference: by part, and within a part by group.
 local feature_files = require "base.feature_files"
 
+--- The core comes first, then the other parts, then the commands that belong to no part.
+---@param part? string
+---@return integer
+local function part_rank(part)
+    if part == "core" then return 1 end
+    return part and 2 or 3
+end
+
 ---@class OutlineSection
 ---@field part? string Absent for the commands of a policy, plugins and scripts.
 ---@field group string
@@ -16,8 +24,7 @@ return function(definitions, groups)
     local sections, keys = {}, {}
     for _, definition in ipairs(definitions) do
         local part, group = feature_files.part_of_command(definition), definition.group or "other"
-        local part_rank = part == "core" and 1 or part and 2 or 3
-        local key = ("%d %s %03d %s"):format(part_rank, part or "", rank[group] or #groups + 1, group)
+        local key = ("%d %s %03d %s"):format(part_rank(part), part or "", rank[group] or #groups + 1, group)
         if not sections[key] then
             sections[key], keys[#keys + 1] = { part = part, group = group, commands = {} }, key
         end
